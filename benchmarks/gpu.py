@@ -20,7 +20,8 @@ from torch import Tensor
 from benchmarks.plain import SAMPLER, census_by_unfold, plain_terms, sampler_correlation, spatial_correlation_sample
 from benchmarks.timing import Ways, machine, print_times, take_turns
 from mdflow import Predictor
-from mdflow.config import DistillConfig, PretrainConfig
+from mdflow.config import AugmentConfig, DistillConfig, PretrainConfig
+from mdflow.data.augment.geometry import with_geometry, with_window
 from mdflow.data.batches import Batch
 from mdflow.deployment.profile import count_operations
 from mdflow.distillation.paper import teach_teacher
@@ -32,8 +33,8 @@ from mdflow.networks.sizes import size_of
 from mdflow.ops.correlation import backend, local_correlation, plain_correlation, square_displacements
 from mdflow.ops.losses import census
 from mdflow.system.settings import build
-from mdflow.training.loop import make_optimiser, precision, update
-from mdflow.training.optimiser import total
+from mdflow.training.devices import precision
+from mdflow.training.optimiser import make_optimiser, total, update
 from mdflow.training.pretrain import pretrain_step
 from teachers import load
 
@@ -208,7 +209,8 @@ def random_images(batch: int, size: tuple[int, int], device: torch.device) -> tu
 def random_batch(batch: int, size: tuple[int, int], device: torch.device) -> Batch:
     """What a loader would give, on the device."""
     image1, image2 = random_images(batch, size, device)
-    return {"image1": image1, "image2": image2, "coloured1": image1, "coloured2": image2}
+    frames = {"image1": image1, "image2": image2, "coloured1": image1, "coloured2": image2}
+    return with_geometry(with_window(frames, config := AugmentConfig(crop=size)), config)
 
 
 def training_steps(batch: Batch, device: torch.device) -> Ways:

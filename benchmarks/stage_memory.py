@@ -21,13 +21,14 @@ from torch.utils._python_dispatch import TorchDispatchMode
 from torch.utils._pytree import tree_leaves
 
 from mdflow.config import DistillConfig, PretrainConfig, RunConfig
+from mdflow.data.augment.geometry import with_geometry, with_window
 from mdflow.distillation.paper import teach_student, teach_teacher
 from mdflow.networks import create
 from mdflow.reports.tables import text_table
 from mdflow.system.settings import build
-from mdflow.training.loop import Step
 from mdflow.training.optimiser import total
 from mdflow.training.pretrain import pretrain_step
+from mdflow.training.step import Step
 
 CONFIGS = Path(__file__).parents[1] / "configs" / "mdflow"
 
@@ -57,7 +58,8 @@ def gibibytes(step: Step, config: RunConfig) -> tuple[float, float]:
     )
     with without_autocast, Tally() as tally:
         batch = {name: torch.empty(shape, device="meta") for name in ("image1", "image2", "coloured1", "coloured2")}
-        loss = total(step(batch, 1))
+        batch = batch if getattr(step, "func", None) is teach_student else with_window(batch, config.augment)
+        loss = total(step(with_geometry(batch, config.augment), 1))
         kept = sum(tally.alive.values())
         loss.backward()
     return kept / 2**30, tally.peak / 2**30

@@ -137,7 +137,12 @@ class DataConfig(Settings):
     unreadable: Share = 0.01
     """Share of the samples that may be skipped as unreadable before the run stops."""
     workers: NonNegativeInt = 1
-    """Number of processes that read and augment frames; with 0 the training process does that itself."""
+    """Number of processes that decode and render frames; with 0 the training process does that itself."""
+    reuse: Count | None = None
+    """Samples for each pair that is read, but under `offline`; none: 8 on a GPU, and on a CPU 1 to 32.
+
+    A CPU takes 32 in a run by `minutes`, 1 with ground truth, and else 4.
+    """
     synthetic: SyntheticConfig = SyntheticConfig()
 
 
@@ -350,7 +355,7 @@ class SuperviseConfig(RunConfig):
     freeze_batch_norm: bool = False
     """Whether batch normalisation keeps its statistics, for fine-tuning with small batches."""
     collages: bool = False
-    """In place of `augment`: copy-paste augmentation and synthetic camera motion, halved to the size `augment.crop`."""
+    """Whether samples get `distill`'s synthetic camera motion and pasted objects, in place of zoom and eraser."""
 
 
 class QuantizeConfig(RunConfig):
@@ -421,7 +426,7 @@ class DistillConfig(RunConfig):
     offline: bool = False
     """Whether pseudo-labels are made once for a pair and learned many times. `recipe: paper` is the same as false."""
     pairs: OnlyOffline[Count] = 256
-    """Most pairs that get pseudo-labels in an offline turn; with `renew`, the most that are kept at once."""
+    """Most pairs that get pseudo-labels in an offline turn; with `renew`, the most that the pool holds at once."""
     renew: OnlyOffline[bool] = False
     """Whether new pairs replace the oldest during a turn. The default recipe does so unless you set `pairs`."""
     refiner: bool = False

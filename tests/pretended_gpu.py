@@ -17,6 +17,18 @@ from torch.utils._pytree import tree_leaves
 
 CPU = torch.device("cpu")
 ACROSS = ("copy_", "_foreach_copy_", "__set__", "__deepcopy__", "_has_compatible_shallow_copy_type", "backward")
+READS = (
+    "item",
+    "tolist",
+    "nonzero",
+    "equal",
+    "allclose",
+    "__bool__",
+    "__float__",
+    "__int__",
+    "__index__",
+    "__format__",
+)
 BY_SHAPE = ("view_as", "expand_as", "reshape_as", "resize_as_")
 
 
@@ -31,12 +43,13 @@ def numbered(device: torch.device | str) -> torch.device:
 
 
 class PretendedGpus(TorchFunctionMode):
-    """`used`: the GPUs on which a convolution has run."""
+    """`used`: the GPUs on which a convolution has run. `reads`: the calls for which the host would have waited."""
 
     def __init__(self) -> None:
         super().__init__()
         self.homes: weakref.WeakKeyDictionary = weakref.WeakKeyDictionary()
         self.used: set[str] = set()
+        self.reads: list[str] = []
 
     def home(self, tensor: Tensor) -> torch.device:
         return self.homes.get(tensor.untyped_storage(), tensor.device)
@@ -65,6 +78,10 @@ class PretendedGpus(TorchFunctionMode):
                 raise TypeError(f"A tensor on {device} is no NumPy array.")
             if kwargs.get("generator") is not None:
                 raise RuntimeError(f"{name} on {device} cannot use a generator of the processor.")
+            is_masked = name in ("__getitem__", "__setitem__") and any(
+                one.dtype == torch.bool for one in tensors_in(args[1])
+            )
+            self.reads += [name] * (name in READS or is_masked or name in ("tensor", "new_tensor"))
             self.used |= {str(device)} if name == "conv2d" else set()
         return self.placed(function(*args, **kwargs), device)
 
@@ -78,6 +95,9 @@ class PretendedGpus(TorchFunctionMode):
         device, kind, _, layout = torch._C._nn._parse_to(*args[1:], **kwargs) if name == "to" else (name, None, 0, None)
         other = tensors_in(args[1:])
         device = self.home(other[0]) if other else numbered(device or self.home(tensor))
+        # PyTorch's optimisers move their numbers to the gradients, whose true place they see.
+        is_ours = not sys._getframe(2).f_globals["__name__"].startswith("torch.")
+        self.reads += [name] * (is_ours and self.home(tensor).type == "cuda" and device.type == "cpu")
         really = CPU if device.type == "cuda" else device
         copy = copy or device != self.home(tensor)
         return self.placed(tensor.to(really, kind, copy=copy, memory_format=layout or torch.preserve_format), device)
@@ -96,7 +116,7 @@ class PretendedGpus(TorchFunctionMode):
 
 @contextmanager
 def pretended_gpus() -> Iterator[PretendedGpus]:
-    """Within, mdflow finds GPUs without bfloat16 and Triton; PyTorch itself is not told, as it would start CUDA."""
+    """Within, mdflow finds GPUs of 16 GB without bfloat16 and Triton; PyTorch is not told, or it would start CUDA."""
     from mdflow.kernels import triton_check
 
     def asked_by_mdflow() -> bool:
@@ -105,5 +125,6 @@ def pretended_gpus() -> Iterator[PretendedGpus]:
     with pytest.MonkeyPatch.context() as patch, PretendedGpus() as gpus:
         patch.setattr(torch.cuda, "is_available", asked_by_mdflow)
         patch.setattr(torch.cuda, "get_device_capability", lambda device=None: (7, 5))
+        patch.setattr(torch.cuda, "mem_get_info", lambda device=None: (16 << 30, 16 << 30))
         patch.setattr(triton_check, "known", {torch.device("cuda", number): False for number in (0, 1)})
         yield gpus

@@ -165,8 +165,8 @@ def test_geometry_knows_nothing_and_networks_no_losses():
 
 def test_there_is_one_place_for_each_foreign_tool():
     library = LIBRARY + TEACHERS
-    assert who_imports("albumentations", library) == ["mdflow/data/augment/colour.py"]
-    assert who_imports("kornia", library) == ["mdflow/data/augment/affine.py"]
+    assert who_imports("albumentations", library) == ["mdflow/data/augment/lens.py"]
+    assert who_imports("kornia", library) == ["mdflow/data/augment/colour.py", "mdflow/data/augment/geometry.py"]
     assert who_imports("gradio", library) == ["mdflow/demo_page/page.py"]
     assert [path.name for path in library if "grid_sample" in called(path)] == ["geometry.py"]
     assert who_imports("torchvision", library) == ["teachers/from_torchvision.py"]

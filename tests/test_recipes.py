@@ -11,10 +11,10 @@ import yaml
 
 from mdflow.commands import main
 from mdflow.config import DistillConfig, PretrainConfig, SuperviseConfig
+from mdflow.data.augment.geometry import draw_geometry
 from mdflow.ops.geometry import resize_flow
 from mdflow.ops.losses import supervised_loss
 from mdflow.system.settings import build
-from mdflow.training.augment import draw_geometry
 from mdflow.training.unsupervised import Crops, unsupervised_loss
 
 CONFIGS = Path(__file__).parents[1] / "configs"

@@ -14,6 +14,7 @@ stages:
     score_every: 1000
     panel_every: 1000
     score_pairs: 48
+    data.reuse: 6
     data.sources: ["scenes={textures}?seed=2"]
     data.held_out: ["scenes={textures}?seed=1000000&length=48&texture_count=32"]
     # In training the network does not shrink its frames, so the scenes are shrunk to about half to cover this size.

@@ -16,6 +16,7 @@ stages:
     score_every: 1000
     panel_every: 1000
     score_pairs: 48
+    data.reuse: 2
     data.sources: ["scenes={textures}?seed=1"]
     data.held_out: ["scenes={textures}?seed=1000000&length=48&texture_count=32"]
     # It labels halved frames, and the scenes are shrunk to about half until they cover this size.

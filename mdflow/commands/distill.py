@@ -10,7 +10,8 @@ Drives:
     The run looks for upright frames with a road ahead or behind, for a quarter of the time in which the camera moves; a
     side window does not count. The shipped RAFT says where ground, vehicles and bonnet are, so a run without shipped
     weights does not look. A clip's speed is easily learned by heart, so the result is averaged with its start, unless
-    it halves the validation error.
+    it halves the validation error. In the report's picture of completed pseudo-labels the lane should be orange or
+    purple, a bonnet green, and vehicles neither.
 
 Large frames:
     Frames of 1080p and more are binned for the training, unless you give a binning, a shrink or --labels. Of a frame
@@ -22,7 +23,13 @@ Validation:
     ones', and for a trained FastFlowNet also 0.01 px lower. Otherwise the two are averaged. A network in a preset keeps
     that average only if it gains as much, and any other unless it has 1.02 of the old error or more. The column
     `validation` leaves out the reference's unreliable pixels, and cannot be compared between runs. --set
-    never_worse=false keeps every turn.
+    never_worse=false keeps every turn. To hold out whole shots, the run looks for cuts only in video of up to 1,500
+    pairs, and fewer above 640x360.
+
+Flow files:
+    With --labels the run first compares a few files with their frames. It corrects numbers that are off by one, and
+    refuses flow of the opposite direction, other axes or another scale. Fog and moving shadows can speak against true
+    flow, so --set check_labels=false takes each file as it is named.
 
 The true error:
     The sets of --judge are a column of the report, and a curve in it, in TensorBoard and in metrics.jsonl. A resumed or
@@ -43,18 +50,18 @@ The run folder:
     best label-free score. TensorBoard's groups `teacher` and `student` have the mask's kept share and the validation
     error.
 
-Disk:
-    Labelled pairs lie in the run folder until their turn ends, and take up to 42 bytes a pixel. A CPU keeps 128 of them
-    and a GPU up to 1,456, but never more than fit into half of the free space.
+Memory:
+    Labelled pairs lie in a pool on the run's device, and take 32 to 62 bytes a pixel. A CPU keeps 128 of them and a GPU
+    1,024, but never more than fit into 30 % of the memory. A resumed run labels them again before its first step.
 
 Resuming:
     A resumed run follows the config.yaml and plan.yaml in its folder. A longer run keeps its earlier result unless
     validation prefers the new one, and a replaced result stays in checkpoints/.
 
 When training goes wrong:
-    A step whose loss or gradient is not finite is skipped, and its batch is kept in bad_batches/. After 20 in a row the
-    run stops, with the last good weights in checkpoints/. A run also stops if more than 1 % of the pairs are
-    unreadable. On SIGTERM or Ctrl+C it saves, and ends with status 143 or 130.
+    A step whose loss or gradient is not finite moves no weight. Its batch is kept in bad_batches/, on a GPU only if the
+    step is logged. After 20 in a row the run stops, with the last good weights in checkpoints/. A run also stops if
+    more than 1 % of the pairs are unreadable. On SIGTERM or Ctrl+C it saves, and ends with status 143 or 130.
 """
 
 import argparse

@@ -15,9 +15,9 @@ One decoder:
     scale; then give --set teacher_turn.one_decoder=false to distill too.
 
 When training goes wrong:
-    A step whose loss or gradient is not finite is skipped, and its batch is kept in bad_batches/. After 20 in a row the
-    run stops, with the last good weights in checkpoints/. A run also stops if more than 1 % of the pairs are
-    unreadable. On SIGTERM or Ctrl+C it saves, and ends with status 143 or 130.
+    A step whose loss or gradient is not finite moves no weight. Its batch is kept in bad_batches/, on a GPU only if the
+    step is logged. After 20 in a row the run stops, with the last good weights in checkpoints/. A run also stops if
+    more than 1 % of the pairs are unreadable. On SIGTERM or Ctrl+C it saves, and ends with status 143 or 130.
 """
 
 import argparse

@@ -5,6 +5,10 @@ Your own table:
     counts from 0, a folder's missing frames included. A body part, or a value of a column name, track or point, that is
     given in several frames makes one track, and track_names.csv lists the names.
 
+A wrong track:
+    A marker that was hidden can be taken for another that looks the same. To correct its track, give the same name in a
+    later frame too; the track starts anew there.
+
 ImageJ and TrackMate:
     Of ImageJ, X and Y or XM and YM are read, with Frame or Slice from 1, or else the slice in Label. Centres of areas
     lose 0.5 px, since ImageJ counts from a pixel's corner. In a hyperstack, measure the stack position too. Of

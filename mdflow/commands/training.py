@@ -54,7 +54,7 @@ def add_learning_arguments(parser: argparse.ArgumentParser, kind: type[RunConfig
     if kind is DistillConfig:
         student = row_of(DistillConfig(offline=True, device="cpu"), "student", trained=True)
         steps += f" a turn; {student['default_steps']} for a trained student on a CPU"
-        batch = f"{defaults.batch_size} a GPU, up to 16 for fastflownet; on a CPU 1 a process, 2 for fastflownet"
+        batch = f"{defaults.batch_size} a GPU, up to 32 for fastflownet; on a CPU 1 a process, 2 for fastflownet"
     parser.add_argument("--steps", type=int, help=f"training steps (default {steps})")
     parser.add_argument("--batch-size", type=int, help=f"image pairs per step (default {batch})")
     parser.add_argument("--seed", type=int, help=f"random seed (default {defaults.seed})")

@@ -6,7 +6,7 @@ import numpy as np
 
 from mdflow.data.sample import Dataset
 
-RUNS_AT_ONCE = 8
+RUNS_AT_ONCE, PAIRS_AT_ONCE = 8, 4096
 
 
 def runs_of(dataset: Dataset) -> list[range]:
@@ -16,11 +16,12 @@ def runs_of(dataset: Dataset) -> list[range]:
     return [range(index, index + 1) for index in range(len(dataset))]
 
 
-def groups(dataset: Dataset, seed: int | Sequence[int], at_once: int = RUNS_AT_ONCE) -> Iterator[np.ndarray]:
+def groups(dataset: Dataset, seed: int | Sequence[int], together: int = 1) -> Iterator[np.ndarray]:
     """A permutation of the dataset's indices, reproducible by seed, piece by piece.
 
-    Runs come in random order and are mixed `at_once` at a time, so that a reader that remembers a few hundred
-    frames decodes each about once. A dataset without runs gets an ordinary shuffle, in one piece.
+    Runs come in random order, and a piece mixes RUNS_AT_ONCE of them, or as many short ones as have PAIRS_AT_ONCE.
+    Up to `together` indices from all over a run follow one another in the file's order, so a decoder seeks once for
+    them. A dataset without runs gets an ordinary shuffle, in one piece.
     """
     rng = np.random.default_rng(seed)
     if not hasattr(dataset, "runs"):
@@ -28,5 +29,8 @@ def groups(dataset: Dataset, seed: int | Sequence[int], at_once: int = RUNS_AT_O
         return
     runs = runs_of(dataset)
     runs = [runs[place] for place in rng.permutation(len(runs))]
+    at_once = max(RUNS_AT_ONCE, PAIRS_AT_ONCE // max(map(len, runs)))
     for start in range(0, len(runs), at_once):
-        yield rng.permutation(np.concatenate(runs[start : start + at_once]))
+        strides = ((run, -(-len(run) // together)) for run in runs[start : start + at_once])
+        parts = [run[first::stride] for run, stride in strides for first in range(stride)]
+        yield np.concatenate([parts[place] for place in rng.permutation(len(parts))])

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+from mdflow.data.order import runs_of
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
 
@@ -41,3 +42,7 @@ class WithPrevious:
         image0 = self.dataset[place].image1
         # Of a pair that turns out to be unreadable another one has been read (Tolerant).
         return replace(sample, image0=image0) if before(self.dataset, index) == place else sample
+
+    def runs(self) -> list[range]:
+        """The stretches of indices that lie near one another in a file."""
+        return runs_of(self.dataset)

@@ -6,26 +6,25 @@ get ahead of the one that taught it, because the labels are refined and masked, 
 
 import copy
 from collections.abc import Sequence
-from contextlib import closing
 from functools import partial
 
-from mdflow.data.batches import batches
-from mdflow.data.sample import Sample
+from mdflow.data.augment.geometry import with_geometry, with_window
+from mdflow.distillation.labelling import Labelling
 from mdflow.distillation.loss import label_terms
 from mdflow.distillation.paper import paper_step
 from mdflow.distillation.rollback import settle
 from mdflow.distillation.run import Run
+from mdflow.distillation.samples import Samples
 from mdflow.distillation.turn import Turn
 from mdflow.evaluation.ratios import GAIN
 from mdflow.evaluation.validation import digest_of
-from mdflow.labels.labels import FORWARD
 from mdflow.labels.sources import RefinedFlow
-from mdflow.labels.stages import stages_of, through
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import set_size
 from mdflow.system import ranks
 from mdflow.training.head import set_holding
 from mdflow.training.runs.kept import kept
+from mdflow.training.stream import batches
 
 
 def follow(run: Run, turns: Sequence[Turn]) -> None:
@@ -60,20 +59,9 @@ def learn_offline(run: Run, turn: Turn, by: str, before: FlowNetwork) -> None:
     """Label and mask pairs as the turn goes on, make augmented samples of them, and train on those."""
     config, learner = turn.config(run.config), run.networks[turn.role]
     flow_of = RefinedFlow(run.networks[by], config.refiner)
-    *completion, mask = stages_of(config, turn.camera, run.survey, run.device)
-    source = run.source(turn, flow_of, before, context=bool(completion) and turn.camera == "travels")
-
-    def label(index: int) -> Sample:
-        completed = through(completion, source(run.material.order.own_video(), index))
-        run.completed += [completed] if completed.labels[FORWARD].added().any() or run.survey else []
-        run.examples[turn.role] = masked = mask(completed).sample()
-        if turn.trains_head(before):
-            run.keep_for_head(turn, before.eval(), index, completed.sample(), masked)
-        return masked
-
-    with closing(run.window(turn, before, label)) as window:
-        augmented = partial(window.batches, turn, learner, binning=run.further_binning(turn))
-        run.train(turn, before, partial(label_terms, turn, config, learner), augmented)
+    pool = Labelling(run, turn, flow_of, before).pool
+    samples = Samples(turn, config, pool, turn.enlarged if learner._skips_fine_iterations() else 0)
+    run.train(turn, before, partial(label_terms, turn, config, learner), samples.batches)
     run.note(turn, by, flow_of.refiner)
 
 
@@ -81,8 +69,10 @@ def learn_as_in_paper(run: Run, turn: Turn, by: str, before: FlowNetwork) -> Non
     """Train by `paper_step`, which labels, masks and augments each batch itself."""
     config = turn.config(run.config)
     previous = config.multi_frame > 0 and not turn.photometric
-    stream = partial(batches, run.material.video, config, labels=False, shift=turn.shift, previous=previous)
-    run.train(turn, before, partial(paper_step, turn, run.networks[by], run.networks[turn.role], config), stream)
+    draws, source = [with_window] * turn.photometric + [with_geometry], run.networks[by]
+    stream = partial(batches, run.material.video, config, draws=draws, shift=turn.shift, previous=previous)
+    may_record = source._is_static and not previous  # the host fits the geometry of the frame before
+    run.train(turn, before, partial(paper_step, turn, source, run.networks[turn.role], config), stream, may_record)
 
 
 def validate(run: Run, turn: Turn, before: FlowNetwork, earlier: FlowNetwork | None) -> bool:

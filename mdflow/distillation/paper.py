@@ -1,11 +1,13 @@
 """The steps of `distill --recipe paper`, each of which labels, masks and augments its own batch."""
 
+from functools import partial
 from typing import Any
 
 import torch
 from torch import Tensor
 
 from mdflow.config import DistillConfig, only_in
+from mdflow.data.augment.geometry import cropped
 from mdflow.data.batches import Batch
 from mdflow.distillation.multi_frame import hidden_labels
 from mdflow.distillation.turn import Turn
@@ -51,7 +53,8 @@ def teach_student(
         flow12 = torch.where(seen_before[1] > 0, seen_before[0], flow12)
         weight1 = torch.maximum(weight1, config.multi_frame * seen_before[1])
     coloured = (batch["coloured1"], batch["coloured2"])
-    loss = imitation_loss(student, coloured, (flow12, flow21), (weight1, weight2), config.augment, config.supervised)
+    labels, weights = (flow12, flow21), (weight1, weight2)
+    loss = imitation_loss(student, coloured, labels, weights, batch, config.augment, config.supervised)
     return {"supervised": loss, KEPT_SHARE: weight1.mean()}
 
 
@@ -63,18 +66,18 @@ def teach_teacher(
     The labels are masked by the light network's own current occlusion, and if asked for weighted by how sure the
     student is of them (U2Flow). The second term is the paper's multi-target learning: it is what gave its best result.
     """
-    crops, window = cut_crops(batch, config.augment)
+    crops, cut = cut_crops(batch, config.augment), partial(cropped, batch=batch, config=config.augment)
     labels12, labels21 = pseudo_labels(student, batch["image1"], batch["image2"])
-    labels = (window.cut(labels12), window.cut(labels21))
+    labels = (cut(labels12), cut(labels21))
     flows12, flows21 = teacher.both_directions(crops.image1, crops.image2)
     terms, weights = unsupervised_loss(crops, flows12, flows21, config.loss, progress, teacher.stepwise)
     terms = {name: config.unsupervised * value for name, value in terms.items()} if config.unsupervised else {}
     if config.confidence.deviation is not None:
         sure1, sure2 = sureness(student, batch["image1"], batch["image2"], config.confidence.deviation)
-        weights = (weights[0] * window.cut(sure1), weights[1] * window.cut(sure2))
+        weights = (weights[0] * cut(sure1), weights[1] * cut(sure2))
     judged = config.supervised.model_copy(update={"uncertainty": 0.0})  # the student alone foretells its error
-    coloured = cut_coloured(batch, window)
-    supervised = imitation_loss(teacher, coloured, labels, weights, config.augment, judged)
+    coloured = cut_coloured(batch, config.augment)
+    supervised = imitation_loss(teacher, coloured, labels, weights, batch, config.augment, judged)
     return terms | {"supervised": config.labels * supervised, KEPT_SHARE: weights[0].mean()}
 
 

@@ -9,7 +9,7 @@ from functools import cached_property
 from typing import Any
 
 from mdflow.config import AUTO, SHIPPED, UNTRAINED, DistillConfig, only_in
-from mdflow.data.for_threads import keep_one_file_open
+from mdflow.data.datasets.videos import keep_one_file_open
 from mdflow.data.sample import Dataset
 from mdflow.distillation.asked import Asked
 from mdflow.distillation.checks import (

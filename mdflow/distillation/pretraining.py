@@ -25,7 +25,7 @@ from mdflow.reports.last_table import Learned
 from mdflow.system import local_ranks, ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
-from mdflow.training.devices import advice_on_memory, training_modes
+from mdflow.training.devices import advice_on_memory, pick_device, training_modes
 from mdflow.training.dry_run import say_run
 from mdflow.training.judging import Judges, open_judges
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
@@ -34,7 +34,8 @@ from mdflow.training.runs.folder import open_run
 from mdflow.training.runs.resuming import DIVISION
 from mdflow.training.start import open_training_data, start_of
 
-GPU_BATCH_FACTOR = 4  # of FastFlowNet, as in configs/recipes/distill/offline.yaml
+GPU_BATCH_FACTOR = 8  # of FastFlowNet, as in configs/recipes/distill/offline.yaml
+GPU_SIZES = {"augment": {"crop": (256, 320)}, "data": {"frame": (320, 384)}}  # of FastFlowNet from random weights
 PASSES = 2.2  # both directions, and the photometric loss
 NO_GAIN = "The trained weights are not ahead of those that the run began with, checkpoints/start_network.safetensors."
 STILL, FAST = 0.5, 10  # pixels a frame: video moves too little to learn from, or further than random weights match
@@ -71,6 +72,8 @@ def config_of(request: Request) -> tuple[str, PretrainConfig]:
         base.pop("network", None)  # weights bring their options
     is_light = recipe == "scratch" and request.name_of("network", asked) == "fastflownet"
     derived = for_device(asked, recipe == "scratch", GPU_BATCH_FACTOR if is_light else 1)
+    if is_light and pick_device(asked.device).type == "cuda":
+        derived = overlay(derived, GPU_SIZES)
     return recipe, request.config(PretrainConfig, overlay(base, derived))
 
 

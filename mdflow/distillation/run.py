@@ -2,55 +2,45 @@
 
 import math
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import nullcontext, suppress
+from collections.abc import Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
-from functools import partial
 
-import numpy as np
 import torch
 
 from mdflow.config import CLASSICAL, FROM_TEACHER, DistillConfig
-from mdflow.data.batches import Batch
-from mdflow.data.large_frames import binned
 from mdflow.data.sample import Sample
 from mdflow.distillation.decide import decide, further_binning, why_without_preset, with_size
 from mdflow.distillation.facts import Facts, measure
 from mdflow.distillation.recipe import OTHER
-from mdflow.distillation.renewal import Window
 from mdflow.distillation.rollback import GREAT_GAIN
 from mdflow.distillation.stored_plan import store_plan
 from mdflow.distillation.training_data import Material
-from mdflow.distillation.turn import CROP, Turn
+from mdflow.distillation.turn import Turn
 from mdflow.distillation.validation.by_reference import ByReference
 from mdflow.distillation.validation.reference import is_clearly_worse
-from mdflow.errors import InputError
 from mdflow.evaluation.examine import Examination
 from mdflow.evaluation.ratios import GAIN, REFERENCE, ratio_of
 from mdflow.evaluation.validation import digest_of, examiner_of
 from mdflow.inference.at_speed import AtSpeed
-from mdflow.labels.cache import LabelCache
 from mdflow.labels.drives.travel import Survey, Travel
 from mdflow.labels.labels import LabelledPair
-from mdflow.labels.samples import packed
-from mdflow.labels.sources import FromNetwork, RefinedFlow, Source, from_files
 from mdflow.labels.stages import stages_of
 from mdflow.networks.modes import frozen_update
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.one_decoder import one_decoder
 from mdflow.networks.sizes import as_flags, in_preset, size_of
 from mdflow.system import ranks
-from mdflow.system.ownership import OutputFolder
 from mdflow.system.settings import warn_once
 from mdflow.training.clock import Clock
 from mdflow.training.devices import pick_device
-from mdflow.training.head import camera_example, learning_head
-from mdflow.training.loop import Step, train
-from mdflow.training.new_head import add_default_head, add_new_head, views_of
+from mdflow.training.head import learning_head
+from mdflow.training.loop import Stream, train
+from mdflow.training.new_head import add_default_head, add_new_head
 from mdflow.training.optimiser import with_rates
 from mdflow.training.runs.folder import RunFolder
-from mdflow.training.runs.layout import RUN
-from mdflow.training.runs.resuming import LABELS
+from mdflow.training.step import Step
+from mdflow.training.unsupervised import changes_of
 
 
 @dataclass
@@ -76,7 +66,7 @@ class Run:
     def begin(self, turns: Sequence[Turn], travel: Travel | None, stored: Facts | None) -> list[Turn]:
         """Measure the video, unless a resumed run has `stored` its facts; decide the turns, and store the plan."""
         if self.config.reference_flow:
-            *stages, _mask = stages_of(self.config, "travels" if travel else "auto", self.survey, self.device)
+            stages = stages_of(self.config, "travels" if travel else "auto", self.survey)
             self.validation = self.material.validation(self.networks.values(), stages)
         self.facts = stored or measure(self.material, self.validation, travel)
         decided = [self.fitted(turn) for turn in decide(turns, self.facts, self.sized)]
@@ -224,35 +214,7 @@ class Run:
         """The run's device with its number, by which other threads find it."""
         return torch.empty(0, device=pick_device(self.config.device)).device
 
-    def source(self, turn: Turn, flow_of: RefinedFlow, learner: FlowNetwork, context: bool) -> Source:
-        """What makes a turn's labels: the run's flow files, or else a network's flow."""
-        if files := self.material.order.files:
-            self.material.order.index_of(0)  # which checks how the files are numbered
-            return partial(from_files, files)
-        shrink, (height, width) = self.further_binning(turn) * size_of(learner).get("shrink", 1), turn.values()[CROP]
-        return FromNetwork(flow_of, (shrink * height, shrink * width), context)
-
-    def cache(self, turn: Turn) -> LabelCache:
-        """Where this rank keeps a turn's labelled pairs."""
-        return LabelCache(self.folder.path / LABELS / f"{turn.stage}_{ranks.number()}")
-
-    def keep_for_head(self, turn: Turn, network: FlowNetwork, index: int, unmasked: Sample, masked: Sample) -> None:
-        """Store what the network's head learns from the labelled pair at an index."""
-        rng = np.random.default_rng([self.config.seed, index])
-        views = views_of(network, masked, turn.config(self.config).augment, rng) if self.is_classical else []
-        # In noisy video the unmasked pseudo-labels have blotches, which a fast head learns to repeat.
-        pair = masked if self.is_classical or turn.noisy else unmasked
-        pair = binned(pair, self.further_binning(turn))
-        example = camera_example(network, pair, turn.camera == "fixed", rng)
-        self.cache(turn).write(f"{index}.head", packed([example, *views]))
-
-    def window(self, turn: Turn, before: FlowNetwork, label: Callable[[int], Sample]) -> Window:
-        """The pairs of a turn, which go on behind those of the turns before."""
-        order, cache = self.material.order, self.cache(turn)
-        config = self.material.within_disk(turn, turn.config(self.config), before, cache.folder.parent)
-        return Window(config, cache, lambda count: order.index_of(self.labelled + count), label)
-
-    def train(self, turn: Turn, before: FlowNetwork, step: Step, stream: Callable[[int], Iterator[Batch]]) -> None:
+    def train(self, turn: Turn, before: FlowNetwork, step: Step, stream: Stream, may_record: bool = True) -> None:
         """Take the steps of a turn, from its checkpoint if it has one."""
         config, steps, replan = turn.config(self.config), turn.steps or 0, None
         is_brief = config.offline and turn.role == "student" and config.turns()[1] > 0
@@ -285,10 +247,12 @@ class Run:
                 optimiser=optimiser,
                 warns=not is_brief,
                 warm_up_steps=turn.warm_up_steps,
+                changes_at=changes_of(config.loss) if turn.photometric and not config.offline else (),
+                may_record=may_record,
             )
 
     def note(self, turn: Turn, by: str, refiner: bool) -> None:
-        """Count the pairs that a finished turn has learned from, and remove their labels."""
+        """Count the pairs that a finished turn has learned from."""
         steps = self.clock.done[turn.stage] if self.clock and not turn.steps else turn.steps or 0
         self.labelled += turn.entered(steps)
         seen = f"{self.material.order.different(turn.entered(steps))} of the {len(self.material.video)} pairs"
@@ -297,10 +261,3 @@ class Run:
         maker = f"from {self.config.label_folder}" if turn.labels == "files" else maker
         self.lines.append(f"{turn.stage}: {steps} step{'s' * (steps != 1)} on {seen}, with pseudo-labels {maker}.")
         self.lines += [f"{turn.stage}: some samples were rendered scenes with ground truth."] * bool(turn.rendered)
-        for cache in list(self.folder.path.glob(f"{LABELS}/{turn.stage}_*")):
-            rank = cache.name.rpartition("_")[2]  # there may have been more ranks before --resume
-            if rank.isdecimal() and int(rank) % ranks.count() == ranks.number():
-                with suppress(InputError, OSError):
-                    with OutputFolder(cache, RUN) as output:
-                        output.remove(output.listed())
-                    cache.rmdir()

@@ -1,6 +1,5 @@
 """What a training without labels makes of its video: the split, the order of its pairs, and validation."""
 
-import logging
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
@@ -13,12 +12,9 @@ from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.sample import Dataset
 from mdflow.data.split import Binning, Division, ForTraining, divide, read_division, sources_of
 from mdflow.distillation.binning import Chooser
-from mdflow.distillation.renewal import AHEAD
 from mdflow.distillation.turn import Turn
 from mdflow.distillation.validation.by_reference import ByReference
 from mdflow.distillation.validation.classical import ByClassicalReference
-from mdflow.errors import InputError
-from mdflow.labels.cache import HEAD_BYTES, PIXEL_BYTES, room_at
 from mdflow.labels.labels import Stage
 from mdflow.labels.order import PairOrder
 from mdflow.networks.network import FlowNetwork
@@ -26,7 +22,6 @@ from mdflow.networks.sizes import on_binned_video, size_of
 from mdflow.system import ranks
 from mdflow.system.memory import release_pages
 from mdflow.training.devices import pick_device
-from mdflow.training.new_head import VIEW, VIEWS
 from mdflow.training.runs.folder import begun
 from mdflow.training.runs.resuming import DIVISION
 
@@ -59,36 +54,6 @@ class Material:
         roles = networks if self.division.binning > 1 else {turn.role for turn in turns}
         own = [networks[role] for role in roles if size_of(networks[role])]
         return on_binned_video(own, self.division.binning)
-
-    def within_disk(self, turn: Turn, config: DistillConfig, learner: FlowNetwork, cache: Path) -> DistillConfig:
-        """A turn's config with as many pairs and workers as a folder has room for; InputError if for hardly any."""
-        sides = max((pair.image1.shape[:2] for pair in self.division.pairs), key=math.prod)
-        padded = math.prod(side + -side % learner.stride for side in sides)
-        padded += VIEWS * math.prod(VIEW) * (config.reference_flow == CLASSICAL)  # an untrained head also has views
-        each = PIXEL_BYTES * math.prod(sides) + HEAD_BYTES * padded * turn.trains_head(learner)
-        room, least = ranks.from_first(room_at(cache)), min(config.pairs, FEWEST * ranks.count())
-        if room < least * PIXEL_BYTES * math.prod(sides):  # the head's files may then take the disk's other half
-            raise InputError(
-                f"The disk of '{cache}' has no room for pseudo-labels, which take {each / 1e6:.1f} MB a pair; free "
-                f"{math.ceil(2 * least * each / 1e6)} MB or more, and give --resume."
-            )
-        fitting, workers = max(room // each, least), config.data.workers
-        while workers and fitting - held_by(workers, turn) < min(config.pairs, fitting / 2):
-            workers -= 1
-        pairs = min(config.pairs, fitting - held_by(workers, turn))
-        if (pairs, workers) != (config.pairs, config.data.workers) and ranks.number() == 0:
-            logging.getLogger(__name__).warning(
-                "The disk has room for %d of the %d labelled pairs, with %d loader worker(s).",
-                pairs,
-                config.pairs,
-                workers,
-            )
-        return config.model_copy(update={"pairs": pairs, "data": config.data.model_copy(update={"workers": workers})})
-
-
-def held_by(workers: int, turn: Turn) -> int:
-    """The most pairs on disk beyond the setting `pairs`: those labelled ahead, and old ones that workers still read."""
-    return ranks.count() * (workers + turn.entered(AHEAD * workers) + 1) if workers else 0
 
 
 def set_up(

@@ -3,7 +3,7 @@
 import warnings
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, nullcontext, suppress
-from functools import partial
+from functools import cache, partial
 from typing import Any
 
 import numpy as np
@@ -173,7 +173,9 @@ class NetworkPredictor:
         """The `wanted` outputs (B,C,H,W) of two prepared images or batches: the forward flow, or both, or more."""
         if self._setup.preset.refiner and has_core():
             frames = [rgb_batch(image) for image in pair]
-            found = [self._by_refiner(two, fit, wanted) for two in zip(*frames, strict=True)]
+            pairs = list(zip(*frames, strict=True))
+            first = self._first_flows_of(pairs + [two[::-1] for two in pairs] * (len(wanted) > 1))
+            found = [self._by_refiner(two, fit, wanted, first if len(pairs) > 1 else None) for two in pairs]
             batches = (np.stack([np.atleast_3d(one) for one in maps]) for maps in zip(*found, strict=True))
             return [torch.from_numpy(batch).permute(0, 3, 1, 2).to(self._device()) for batch in batches]
         with self._mixed(self._device().type):
@@ -184,12 +186,26 @@ class NetworkPredictor:
 
     def first_flow(self, image1: np.ndarray, image2: np.ndarray) -> Grid:
         """The network's flow of two arrays (H,W,3), on the cells from which the refiner starts."""
+        return self._grids([(image1, image2)])[0]
+
+    def _grids(self, pairs: Sequence[Sequence[np.ndarray]]) -> list[Grid]:
+        """The `first_flow` of pairs of one size, which the network takes as one batch."""
         with self._predicting():
-            fit = self._fit_for(size_of(image1))
+            fit = self._fit_for(size_of(pairs[0][0]))
             with self._mixed(self._device().type):
-                images = self._fitted(image1, fit), self._fitted(image2, fit)
-                flow = (self._sketch or self._running.sketch)(*images)
-            return grid_of(flow[0].float().cpu().numpy(), fit)
+                images = [torch.cat([self._fitted(one, fit) for one in side]) for side in zip(*pairs, strict=True)]
+                flows = (self._sketch or self._running.sketch)(*images)
+            return [grid_of(flow, fit) for flow in flows.float().cpu().numpy()]
+
+    def _first_flows_of(self, pairs: Sequence[Sequence[np.ndarray]]) -> FirstFlow:
+        """`first_flow`, which computes all of these pairs when it is first asked for one of them."""
+        grids = cache(partial(self._grids, pairs))
+
+        def first_flow(*images: np.ndarray) -> Grid:
+            places = (place for place, pair in enumerate(pairs) if all(map(np.array_equal, pair, images, strict=True)))
+            return self.first_flow(*images) if (place := next(places, None)) is None else grids()[place]
+
+        return first_flow
 
     def _first_flows(self) -> FirstFlow:
         """`first_flow` for a pair and then for its reverse; a RAFT encodes the frames once for both."""
@@ -209,8 +225,10 @@ class NetworkPredictor:
 
         return first_flow
 
-    def _by_refiner(self, images: Sequence[np.ndarray], fit: Fit, wanted: list[str]) -> list[np.ndarray]:
-        """The core's outputs for two arrays. A network that the core cannot compute runs in PyTorch."""
+    def _by_refiner(
+        self, images: Sequence[np.ndarray], fit: Fit, wanted: list[str], first: FirstFlow | None = None
+    ) -> list[np.ndarray]:
+        """The core's outputs for two arrays. A network that the core cannot compute runs in PyTorch, or by `first`."""
         if not binding.takes(*fit.original):
             raise InputError(
                 f"The frames are {fit.original[0]}x{fit.original[1]}, and the refiner takes sides of up to "
@@ -226,7 +244,7 @@ class NetworkPredictor:
             plan = given_model_plan(self._running, takes_pyramid, stages)
         else:
             plan = given_plan(takes_pyramid, *plan_of(speed, self.network, camera_step))
-        return self._core(plan, images, wanted, self._first_flows() if len(wanted) > 1 else self.first_flow)
+        return self._core(plan, images, wanted, first or (self._first_flows() if len(wanted) > 1 else self.first_flow))
 
     def _by_core(self, pair: list[Any], fit: Fit, wanted: list[str]) -> list[np.ndarray]:
         """The core's outputs for two arrays; none where PyTorch runs."""

@@ -1,18 +1,14 @@
-"""Which pair of a video is labelled next, and how several threads read it."""
+"""Which pair of a video is labelled next."""
 
-import threading
 from collections.abc import Iterator, Sequence
-from contextlib import nullcontext
-from copy import copy
 from itertools import chain, islice
 
 import torch
 
 from mdflow.config import DistillConfig
 from mdflow.data.flow_files import FlowFiles
-from mdflow.data.for_threads import for_thread
+from mdflow.data.sample import spread_order
 from mdflow.data.split import ForTraining
-from mdflow.data.spread import own_places
 from mdflow.errors import InputError
 from mdflow.system import ranks
 
@@ -26,11 +22,10 @@ class PairOrder:
 
     def __init__(self, video: ForTraining, config: DistillConfig) -> None:
         self.files = files = FlowFiles(config.label_folder, config.check_labels) if config.label_folder else None
-        self.video, self.reading, self.local = video, threading.Lock(), threading.local()
-        if not config.data.workers:  # no other thread reads, and a second decoder would keep its own frames
-            self.local.video = video
+        self.video = video
         most = len(video.places) if config.renew or files else config.pairs
-        own = [video.places[index] for index in own_places(len(video.places), most)]
+        spread = list(spread_order(len(video.places), most))
+        own = [video.places[index] for index in spread[ranks.number() % len(spread) :: ranks.count()]]
         share = None if config.renew else -(-config.pairs // ranks.count())
         self.unseen = islice(self.with_files(files, own), share) if files else iter(own)
         self.indices: list[int] = []
@@ -49,17 +44,13 @@ class PairOrder:
 
     def index_of(self, number: int) -> int:
         """The index in the video of the pair that comes after so many others."""
-        with self.reading if self.files else nullcontext():
-            self.indices += islice(self.unseen, max(number + 1 - len(self.indices), 0))
-        return self.indices[number % len(self.indices)]
+        length = self.length(number + 1)
+        return self.indices[number % length]
 
-    def own_video(self) -> ForTraining:
-        """The video with this thread's decoders: reaching a pair can take longer than a GPU needs to label it."""
-        if not hasattr(self.local, "video"):
-            self.local.video = copy(self.video)
-            self.local.video.video = for_thread(self.video.video, self.reading)
-        video: ForTraining = self.local.video
-        return video
+    def length(self, most: int) -> int:
+        """How many pairs this rank's round has, counted up to `most`. To know whether a pair has a file, it is read."""
+        self.indices += islice(self.unseen, max(most - len(self.indices), 0))
+        return min(len(self.indices), most)
 
     def different(self, taken: int) -> int:
         """How many different pairs all ranks have had, when each has taken so many."""

@@ -1,11 +1,14 @@
 """Where pseudo-labels come from: the refined flow of a network, or files."""
 
 import copy
-from collections.abc import Callable
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
+from itertools import groupby
+from typing import Any
 
 import numpy as np
+import torch
 
 from mdflow.data.flow_files import FlowFiles
 from mdflow.data.large_frames import WIDE_WINDOW, WINDOW, binned, windowed
@@ -18,8 +21,6 @@ from mdflow.labels.labels import BothWays, LabelledPair
 from mdflow.labels.scale import FITS, labelling_shrink
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import for_shrunk_frames
-
-Source = Callable[[ForTraining, int], LabelledPair]  # labels the pair at an index of a video
 
 # At least this share of a training crop's sides is labelled. It is then enlarged a little, as those of small video are.
 LEAST_OF_CROP = 0.8
@@ -47,6 +48,20 @@ class RefinedFlow:
         """That flow, and the backward one."""
         return both_ways(self.predictor(image1), image1, image2)
 
+    def of_all(self, pairs: Sequence[LabelledPair]) -> list[tuple[np.ndarray, np.ndarray]]:
+        """Both flows of each pair. The network takes the pairs of one size as a batch."""
+        found: list[tuple[np.ndarray, np.ndarray]] = []
+        for _, group in groupby(pairs, lambda pair: pair.images[1].shape):
+            firsts, seconds = zip(*((pair.images[1], pair.images[2]) for pair in group), strict=True)
+            if len(firsts) == 1:  # with arrays, the core runs a FastFlowNet itself
+                found.append(self.both_ways(firsts[0], seconds[0]))
+                continue
+            batches = (torch.from_numpy(np.stack(images)).permute(0, 3, 1, 2) for images in (firsts, seconds))
+            both: Any = self.predictor(firsts[0]).both(*batches)
+            flows = (one.permute(0, 2, 3, 1).contiguous().cpu().numpy() for one in (both.flow12, both.flow21))
+            found += zip(*flows, strict=True)
+        return found
+
     def predictor(self, image: np.ndarray) -> Predictor:
         """The predictor for frames of this size."""
         return self.predictors[labelling_shrink(image)]
@@ -58,46 +73,71 @@ def both_ways(predictor: Predictor, image1: np.ndarray, image2: np.ndarray) -> t
     return np.asarray(both.flow12), np.asarray(both.flow21)
 
 
-def with_flow(pair: Sample, flow_of: RefinedFlow) -> Sample:
-    """The pair with this flow both ways in place of any ground truth."""
-    pair = bounded(Sample(pair.name, pair.image1, pair.image2))
-    flow12, flow21 = flow_of.both_ways(pair.image1, pair.image2)
-    return replace(pair, flow12=flow12, flow21=flow21)
+@dataclass
+class Unlabelled:
+    """Reads the pair at an index for a network to label, in a worker; of large frames only a window.
+
+    With `context` the pair comes with the frames before and behind it.
+    """
+
+    video: ForTraining
+    window: tuple[int, int]
+    wide_window: tuple[int, int]  # at quarter scale the labelling network needs more of the surroundings
+    context: bool
+
+    def __getitem__(self, index: int) -> tuple[int, LabelledPair]:
+        pair = self.video[index]
+        pair = Sample(pair.name, pair.image1, pair.image2)
+        pair = bounded(windowed(pair, self.wide_window if labelling_shrink(pair.image1) > 2 else self.window))
+        image0, image3 = self.video.around(index) if self.context else (None, None)
+        return index, LabelledPair.of(replace(pair, image0=image0), image3)
+
+
+class FromNetwork:
+    """Labels by a network's refined flow: called with pairs that its `reader` has read, it gives them with labels.
+
+    Of large frames only a crop is labelled, which has room for training samples of `sample_size` in the frames' pixels.
+    With `context`, frames of up to 720p stay whole.
+    """
+
+    def __init__(
+        self, video: ForTraining, flow_of: RefinedFlow, sample_size: tuple[int, int] = (0, 0), context: bool = False
+    ) -> None:
+        least = (LEAST_OF_CROP * np.array(sample_size)).astype(int)
+        wide = tuple(np.maximum(WIDE_WINDOW, least))
+        self.reader = Unlabelled(video, wide if context else tuple(np.maximum(WINDOW, least)), wide, context)
+        self.flow_of = flow_of
+        self.to_neighbours: BothWays = flow_of.both_ways
+        if context and flow_of.refiner:  # a run without the refiner may not open a preset's weights
+            self.to_neighbours = partial(both_ways, behind_ladderflow("balanced"))
+
+    def __call__(self, pairs: Sequence[LabelledPair]) -> list[LabelledPair]:
+        labelled = []
+        for read, (flow12, flow21) in zip(pairs, self.flow_of.of_all(pairs), strict=True):
+            pair = Sample(read.name, read.images[1], read.images[2], flow12, flow21=flow21)
+            pair = replace(windowed(pair, self.reader.window), image0=read.images.get(0))
+            labelled.append(LabelledPair.of(pair, read.images.get(3), self.to_neighbours))
+        return labelled
 
 
 @dataclass
-class FromNetwork:
-    """Labels by a network's refined flow.
+class FromFiles:
+    """Labels by flow files. As its own `reader` it reads them with the frames, so nothing is left to label."""
 
-    Of large frames only a crop is labelled, which has room for training samples of `sample_size` in the frames' pixels.
-    With `context`, frames of up to 720p stay whole, and a pair comes with the frames before and behind it.
-    """
+    video: ForTraining
+    files: FlowFiles
 
-    flow_of: RefinedFlow
-    sample_size: tuple[int, int] = 0, 0
-    context: bool = False
+    @property
+    def reader(self) -> FromFiles:
+        """What a worker reads the pairs by."""
+        return self
 
-    def __post_init__(self) -> None:
-        self.to_neighbours: BothWays = self.flow_of.both_ways
-        if self.context and self.flow_of.refiner:  # a run without the refiner may not open a preset's weights
-            self.to_neighbours = partial(both_ways, behind_ladderflow("balanced"))
+    def __getitem__(self, index: int) -> tuple[int, LabelledPair]:
+        pair = next(self.files.labelled(PairList([self.video.unbinned(index)]), [0]))
+        return index, LabelledPair.of(bounded(binned(pair, self.video.binning)))
 
-    def __call__(self, video: ForTraining, index: int) -> LabelledPair:
-        pair = self.cropped(video[index])
-        image0, image3 = video.around(index) if self.context else (None, None)
-        return LabelledPair.of(replace(pair, image0=image0), image3, self.to_neighbours)
-
-    def cropped(self, pair: Sample) -> Sample:
-        """The pair with its flow, or a crop of it if its frames are large."""
-        least = (LEAST_OF_CROP * np.array(self.sample_size)).astype(int)
-        wide = tuple(np.maximum(WIDE_WINDOW, least))
-        narrow = wide if self.context else tuple(np.maximum(WINDOW, least))
-        # At quarter scale the labelling network needs more of the surroundings than the samples do.
-        seen = windowed(pair, wide if labelling_shrink(pair.image1) > 2 else narrow)
-        return windowed(with_flow(seen, self.flow_of), narrow)
+    def __call__(self, pairs: Sequence[LabelledPair]) -> list[LabelledPair]:
+        return list(pairs)
 
 
-def from_files(files: FlowFiles, video: ForTraining, index: int) -> LabelledPair:
-    """The pair at an index with the flow of its files."""
-    pair = next(files.labelled(PairList([video.unbinned(index)]), [0]))
-    return LabelledPair.of(bounded(binned(pair, video.binning)))
+Source = FromNetwork | FromFiles

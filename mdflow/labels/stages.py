@@ -4,14 +4,12 @@ A stage takes a `LabelledPair` and gives one, and several threads may call it at
 `pair.labels`, `labels.replaced` sets labels with their `Origin`, and `labels.without` drops some. Training learns the
 added labels and validation completes its reference with them, but the mask and the photometric loss leave them alone.
 
-With any stage before the mask, frames of up to 720p are labelled whole, and `pair.images` has the frames around the
+With any stage, a drive's frames of up to 720p are labelled whole, and `pair.images` has the frames around the
 pair. Validation has only the forward labels, and no frame behind the pair.
 """
 
 from collections.abc import Iterable
 from functools import partial
-
-import torch
 
 from mdflow.config import DistillConfig
 from mdflow.kernels.core_library import has_core
@@ -20,11 +18,10 @@ from mdflow.labels.drives.frame_before import from_frame_before
 from mdflow.labels.drives.ground import from_ground, with_still_bonnet
 from mdflow.labels.drives.travel import Survey, with_ego_motion
 from mdflow.labels.labels import LabelledPair, Stage
-from mdflow.labels.mask import masked
 
 
-def stages_of(config: DistillConfig, camera: str, survey: Survey | None, device: torch.device) -> list[Stage]:
-    """The stages of a turn with this config and `camera`, in their order. The confidence mask is always the last.
+def stages_of(config: DistillConfig, camera: str, survey: Survey | None) -> list[Stage]:
+    """The stages of a turn with this config and `camera`, in their order. The confidence mask comes behind them.
 
     Without a `survey` the ground is not known, and only the frame before completes a travelling camera's labels.
     The default preset corrects the labels that are left, if the run may use the refiner. Before the ground plane it
@@ -38,7 +35,7 @@ def stages_of(config: DistillConfig, camera: str, survey: Survey | None, device:
         stages += [from_frame_before, from_ground, with_still_bonnet]
     if completes and config.refiner and config.reference_flow is True and has_core():
         stages += [WithDefault()]
-    return [*stages, partial(masked, config.confidence, device)]
+    return stages
 
 
 def through(stages: Iterable[Stage], pair: LabelledPair) -> LabelledPair:

@@ -25,10 +25,3 @@ def read_record(run: Path) -> dict[str, Any]:
     except InputError:
         return {}
     return migrated(values, run / "config.yaml")
-
-
-def migrated_pair(parts: dict[str, Any]) -> dict[str, Any]:
-    """The arrays of a cached pair. Release 0.5.0 marked the pair's own labels, where today's marks the added ones."""
-    for frame in "12" if "visible1" in parts else "":
-        parts[f"added{frame}"] = parts[f"valid{frame}"] & ~parts.pop(f"visible{frame}")
-    return parts

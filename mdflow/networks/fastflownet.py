@@ -77,6 +77,7 @@ class FastFlowNet(FlowNetwork):
             off each border cell; "replicate" interpolates.
     """
 
+    _is_static = True
     stride = 64
     div_flow = 20.0  # the decoders work in units of 20 pixels of the full image
     border = "constant"

@@ -56,6 +56,7 @@ class LadderFlow(FlowNetwork):
     frames of 1/shrink of the size, 2 is nearly four times as fast. The last two in evaluation alone.
     """
 
+    _is_static = True
     stride = 8
     _needs_float32 = True
     stepwise = True

@@ -32,6 +32,7 @@ class LightFlow(FlowNetwork):
     `div_flow`: the unit of flow inside the network, in pixels of the full image.
     """
 
+    _is_static = True
     stride = 64
 
     def __init__(self, width: float = 1.0, div_flow: float = 20.0) -> None:

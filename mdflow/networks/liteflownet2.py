@@ -33,6 +33,7 @@ class LiteFlowNet2(FlowNetwork):
     `normalize`: costs are cosines (see `normalize_features`), with which it trains sooner; off in the released weights.
     """
 
+    _is_static = True
     stride = 32
     _needs_float32 = True
     div_flow = 20.0  # flow inside the network is in units of 20 pixels of the full image

@@ -50,6 +50,7 @@ class FlowNetwork(nn.Module, ABC):
     _fine_tuned = False
     _trained_for: TrainedFor | None = None  # the preset in which a Predictor runs it unasked. Its file says so.
     _needs_float32 = False  # whether it computes in float32 even if it was cast, as by .half()
+    _is_static = False  # whether the shapes alone decide what it computes, so that a CUDA graph can record it
     _matches_all_pairs = False  # whether its costs compare all cells of the first maps that `encode` gives
 
     @property

@@ -67,6 +67,7 @@ class PWCNet(FlowNetwork):
     the pair's mean is taken off the images, and warped features fade to their mean at the border; off as published.
     """
 
+    _is_static = True
     stride = 64
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {"encoder": ("encoder",)}
     _needs_float32 = True

@@ -93,6 +93,7 @@ class RAFT(FlowNetwork):
     frames are binned until their shorter side has at most so many pixels; 0: never.
     """
 
+    _is_static = True
     stride = FACTOR
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {"encoder": ("features", "context")}
     _needs_float32 = True

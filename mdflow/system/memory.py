@@ -69,13 +69,19 @@ def keep_objects() -> None:
     atexit.register(gc.unfreeze)  # or they outlive Python, and nanobind prints Triton's as leaks
 
 
+def machine_bytes() -> int:
+    """The memory of the machine, or of the container if that has less."""
+    limits = [os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") if hasattr(os, "sysconf") else 1 << 33]
+    with suppress(OSError):
+        limits += _cgroup_limits(Path("/"))
+    return min(limits)
+
+
 def shareable_bytes() -> int:
     """How much memory processes can share: half of the machine's or the container's, and what /dev/shm has free."""
-    limits = [os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") // 2 if hasattr(os, "sysconf") else 1 << 32]
+    limits = [machine_bytes() // 2]
     with suppress(OSError):
         limits.append(shutil.disk_usage("/dev/shm").free)
-    with suppress(OSError):
-        limits += [limit // 2 for limit in _cgroup_limits(Path("/"))]
     return min(limits)
 
 

@@ -20,6 +20,10 @@ class Bar(tqdm):
 
     pace = 0.0  # the seconds of a planned step; 0 where there is no plan
 
+    def steps_a_second(self) -> float:
+        """In the mean since the bar began."""
+        return float((self.n - self.initial) / max(self.format_dict["elapsed"], 1e-3)) if not self.disable else 0
+
     @property
     def format_dict(self) -> Any:
         """What tqdm shows."""

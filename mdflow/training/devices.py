@@ -7,7 +7,6 @@ from contextlib import contextmanager
 import torch
 
 from mdflow.config import RunConfig
-from mdflow.data.batches import Batch
 from mdflow.errors import InputError
 from mdflow.inference.host import float32_by_default, processor_by_default
 from mdflow.system import processor, ranks
@@ -44,20 +43,31 @@ def _gpu_problem(device: torch.device) -> str | None:
     return next(filter(None, map(cuda_problem, cards)), None)
 
 
-def to_device(batch: Batch, device: torch.device) -> Batch:
-    """The batch on the device, images in [0,1]."""
-    moved = {name: value.to(device, non_blocking=True) for name, value in batch.items()}
-    return {name: value.float().div_(255) if value.dtype == torch.uint8 else value for name, value in moved.items()}
+def gpu_bytes(device: torch.device) -> tuple[int, int]:
+    """The memory of a GPU that this process could still use, and all that the GPU has."""
+    free, whole = torch.cuda.mem_get_info(device)
+    return free + torch.cuda.memory_reserved(device) - torch.cuda.memory_allocated(device), whole
+
+
+def reuse_of(config: RunConfig, labels: bool) -> int:
+    """The samples that are drawn for each pair that comes into the pool, with or without its ground truth."""
+    if pick_device(config.device).type == "cuda":
+        return config.data.reuse or 8
+    return config.data.reuse or (32 if getattr(config, "minutes", None) else 1 if labels else 4)
+
+
+def is_mixed(config: RunConfig, device: torch.device) -> bool:
+    """Whether a step computes in bfloat16: if asked, or by default on a GPU that has it; InputError where none is."""
+    if config.precision == "bfloat16":
+        processor.require_bfloat16(device)
+    if config.precision == "auto":
+        return device.type == "cuda" and processor.has_bfloat16(device)
+    return config.precision == "bfloat16"
 
 
 def precision(config: RunConfig, device: torch.device) -> torch.autocast:
-    """Mixed precision: bfloat16 where it is asked for, or by default on a GPU that has it; InputError where none is."""
-    mixed = config.precision == "bfloat16"
-    if mixed:
-        processor.require_bfloat16(device)
-    if config.precision == "auto":
-        mixed = device.type == "cuda" and processor.has_bfloat16(device)
-    return torch.autocast(device.type, dtype=torch.bfloat16, enabled=mixed)
+    """Mixed precision where `is_mixed` says so."""
+    return torch.autocast(device.type, dtype=torch.bfloat16, enabled=is_mixed(config, device))
 
 
 @contextmanager

@@ -76,7 +76,7 @@ def as_if_learned(example: Example, labels: np.ndarray, added: np.ndarray) -> Ex
 
 
 def head_loss(head: torch.nn.Module, batch: Batch) -> Tensor:
-    """The error of the head's flow as a share of the network's error, in the mean over a batch of `crop_of`."""
+    """The error of the head's flow as a share of the network's error, in the mean over a batch of `head_crops`."""
     image1, (start, trend) = batch["image1"], batch["start"].chunk(2, 1)
     width = image1.shape[-1]
     flows = [start, start, *head(image1, batch["image2"], start, trend, width // start.shape[-1])]

@@ -3,6 +3,8 @@
 import sys
 from collections.abc import Mapping, Sequence
 
+from tqdm import tqdm
+
 from mdflow.config import NetworkConfig, RunConfig
 from mdflow.data.sample import Dataset
 from mdflow.data.tolerant import left_out_of
@@ -24,9 +26,10 @@ FEW = 20  # steps, which are over before an estimate of their time would help
 
 
 def say(sentence: str) -> None:
-    """Print it once, however many ranks there are."""
+    """Print it once, however many ranks there are, and above a progress bar."""
     if ranks.number() == 0:
-        print(sentence, flush=True)
+        with tqdm.external_write_mode():
+            print(sentence, flush=True)
 
 
 def warn(sentence: str) -> None:

@@ -32,9 +32,10 @@ class Orthogonal(torch.optim.AdamW):
                     alike[weight.shape, weight.dtype, weight.device].append(weight)
             for layers in alike.values():
                 steps = evened(torch.stack([self._ahead(weight) for weight in layers]))
+                steps *= group["lr"] * (TYPICAL * max(steps.shape[1:]) ** 0.5)
+                kept = 1 - group["lr"] * group["weight_decay"]
                 for weight, step in zip(layers, steps, strict=True):
-                    weight.mul_(1 - group["lr"] * group["weight_decay"])
-                    weight.sub_(step.reshape(weight.shape), alpha=group["lr"] * TYPICAL * max(step.shape) ** 0.5)
+                    weight.mul_(kept).sub_(step.reshape(weight.shape))
         weights = [weight for group in self.param_groups for weight in group["params"] if weight.grad is not None]
         heads = [(weight, weight.clone()) for weight in weights if weight.shape[1:].numel() > _MOST_INPUTS]
         loss = super().step(closure)

@@ -10,35 +10,25 @@ from typing import cast
 
 import numpy as np
 import torch
-from torch.utils.data import default_collate
 
 from mdflow.config import DEFAULT_MODEL, AugmentConfig
-from mdflow.data.augment.copy_paste import outlines_of
-from mdflow.data.augment.hard_views import HardViews
-from mdflow.data.augment.head_crops import Example, crop_of
-from mdflow.data.sample import PairList, Sample
-from mdflow.labels.samples import shrunk_part
+from mdflow.data.augment.head_crops import Example, PooledExample, head_crops
+from mdflow.data.augment.samples import hard_views
+from mdflow.data.batches import cut, either_way
+from mdflow.data.sample import Sample
+from mdflow.labels.entries import directions_of
 from mdflow.networks.head import HEAD, Head
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.networks.sizes import set_size, size_of
 from mdflow.system import ranks
-from mdflow.training.devices import to_device
 from mdflow.training.head import example_of
 from teachers import load
 
 MEASURED_PAIRS, MEASURED_CROPS = 3, 4  # the inputs' mean and deviation come from so many pairs, and crops of each
+CPU = torch.device("cpu")
 VIEWS = 3  # augmented views of each labelled pair
 VIEW, VIEWED = (256, 320), (384, 512)  # the size of a view, and of the largest part of a frame that it shows
-
-
-class _Views(HardViews):
-    """Augmented views with one set of outlines for all seeds: each pair has a seed, and a set takes a second."""
-
-    @property
-    def outlines(self) -> np.ndarray:
-        """The masks of the pasted things."""
-        return outlines_of(0)
 
 
 def add_default_head(network: FlowNetwork) -> None:
@@ -68,18 +58,22 @@ def has_new_head(network: FlowNetwork) -> bool:
 
 def normalise_inputs(head: Head, network: FlowNetwork, pairs: Sequence[Sample], rng: np.random.Generator) -> None:
     """Set the mean and deviation of each step's inputs to those behind the network's flow of unlabelled pairs."""
-    crops = []
+    examples = []
     for pair in pairs:
         zero = np.zeros((*pair.image1.shape[:2], 2), np.float32)
-        example = example_of(network, replace(pair, flow12=zero), zero[..., 0])
-        crops += [crop_of(example, rng) for _ in range(MEASURED_CROPS)]
-    batch = to_device(default_collate(crops), torch.device("cpu"))
+        examples.append(PooledExample(example_of(network, replace(pair, flow12=zero), zero[..., 0]), CPU))
+    with torch.random.fork_rng(devices=[]):
+        torch.default_generator.manual_seed(int(rng.integers(2**31)))
+        batch = head_crops(examples * MEASURED_CROPS, rng)
     head.normalise_for(batch["image1"], batch["image2"], *batch["start"].chunk(2, 1))
 
 
 def views_of(network: FlowNetwork, pair: Sample, augment: AugmentConfig, rng: np.random.Generator) -> list[Example]:
     """What an untrained head learns beside a pair with masked pseudo-labels: augmented views of it."""
-    parts = PairList(shrunk_part(pair, VIEWED, 1, rng) for _ in range(VIEWS))
-    flips = augment.flip_horizontal, augment.flip_vertical
-    views = _Views(parts, VIEW, int(rng.integers(2**31)), colour=0, flips=flips)
-    return [example_of(network, views.sample(number), np.ones(VIEW, np.float32)) for number in range(VIEWS)]
+    height, width = np.minimum(VIEWED, pair.image1.shape[:2]).tolist()
+    parts = [directions_of(either_way(cut(pair, (height, width), False, rng), rng), CPU)[0] for _ in range(VIEWS)]
+    views = hard_views(parts, augment.model_copy(update={"crop": VIEW, "colour": 0}), rng)
+    images = (views[name].mul(255).round().byte() for name in ("image1", "image2"))
+    maps = (one.permute(0, 2, 3, 1).contiguous().numpy() for one in (*images, views["flow12"], views["valid1"] > 0))
+    samples = (Sample("", one, two, flow, valid[..., 0]) for one, two, flow, valid in zip(*maps, strict=True))
+    return [example_of(network, sample, np.ones(VIEW, np.float32)) for sample in samples]

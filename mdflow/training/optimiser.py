@@ -1,15 +1,17 @@
-"""The optimiser's step: its rate, and that nothing moves where a loss or a gradient is not finite."""
+"""The optimiser's step: its rate, and that no weight moves where a loss or a gradient is not finite."""
 
+import math
 from collections.abc import Mapping
 from functools import reduce
+from itertools import chain
 from typing import Any
 
 import torch
 from torch import Tensor
+from torch.nn.utils import clip_grads_with_norm_, get_total_norm
 
 from mdflow.config import OptimiserConfig
 from mdflow.errors import InputError
-from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.muon import Orthogonal
 from mdflow.training.runs.history import NO_LOSS
@@ -55,10 +57,11 @@ def _by_decay(weights: Mapping[str, Tensor], config: OptimiserConfig) -> list[di
     return [decaying, {"params": list(free.values()), "weight_decay": 0.0}] if free else [decaying]
 
 
-def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, done: float, most: float = 1) -> None:
+def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, done: float, most: float = 1) -> float:
     """The rate when a share of the run is `done`: linear warm-up, constant, linear decay, halved at each `halve_at`.
 
     Before halving it is at `most` this share of the highest. A group of parameters with a "share" gets so much of it.
+    The result is the first group's rate.
     """
     factor = 1.0
     if done < config.warm_up:
@@ -66,8 +69,27 @@ def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, done: fl
     elif done > config.constant:
         factor = 1 - (1 - config.final) * (done - config.constant) / max(1 - config.constant, 1e-9)
     factor = min(factor, most) * 0.5 ** sum(done > share for share in config.halve_at)
+    rates = [config.learning_rate * factor * group.get("share", 1) for group in optimiser.param_groups]
+    for group, rate in zip(optimiser.param_groups, rates, strict=True):
+        group["lr"] = group["lr"].fill_(rate) if group.get("capturable") else rate
+    return float(rates[0])
+
+
+def set_recorded(optimiser: torch.optim.Optimizer, is_recorded: bool) -> None:
+    """Say whether the optimiser's steps are recorded. Its rates are then tensors, which a recording reads anew."""
+    device = next(weight.device for group in optimiser.param_groups for weight in group["params"])
+    optimiser._warned_capturable_if_run_uncaptured = True  # the steps before a recording are meant to be plain
     for group in optimiser.param_groups:
-        group["lr"] = config.learning_rate * factor * group.get("share", 1)
+        group["capturable"] = is_recorded
+        if is_recorded:
+            group["lr"] = torch.zeros((), device=device)
+
+
+def prepare_step(optimiser: torch.optim.Optimizer, config: OptimiserConfig, done: float, most: float) -> float:
+    """The host's part of a step: `set_rate`, and what an optimiser cannot do within a recording."""
+    if optimiser.param_groups[0]["capturable"] and hasattr(optimiser, "count_step"):
+        optimiser.count_step()
+    return set_rate(optimiser, config, done, most)
 
 
 def total(terms: dict[str, Tensor]) -> Tensor:
@@ -77,10 +99,11 @@ def total(terms: dict[str, Tensor]) -> Tensor:
     return reduce(torch.add, summed)
 
 
-def update(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer, clip: float) -> bool:
-    """One step of the optimiser, gradients clipped to the norm; False, and no step, if loss or norm is not finite.
+def update(learner: torch.nn.Module, loss: Tensor, optimiser: torch.optim.Optimizer, clip: float) -> Tensor:
+    """One step of the optimiser, gradients clipped to the norm; whether loss and norm were finite.
 
-    Of several ranks all take the same step, by the mean of their gradients, or none does.
+    If they were not, the step has gradients and rates of zero, so that the host need not wait for the answer.
+    Of several ranks all take the same step, by the mean of their gradients.
     A group that is "clipped_apart" has a norm of its own.
     """
     optimiser.zero_grad(set_to_none=True)
@@ -88,22 +111,20 @@ def update(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer,
     ranks.average_gradients(learner)
     apart = [group["params"] for group in optimiser.param_groups if group.get("clipped_apart")]
     elsewhere = {id(weight) for part in apart for weight in part}
-    rest = [weight for weight in learner.parameters() if id(weight) not in elsewhere]
-    norm = reduce(torch.add, (torch.nn.utils.clip_grad_norm_(part, clip) for part in (rest, *apart)))
-    if not torch.isfinite(norm + ranks.mean(loss.detach())):
-        return False
+    parts = [[weight for weight in learner.parameters() if id(weight) not in elsewhere], *apart]
+    gradients = [[weight.grad for weight in part if weight.grad is not None] for part in parts]
+    norms = [get_total_norm(part) for part in gradients]
+    is_finite = reduce(torch.add, norms, ranks.mean(loss.detach())).isfinite()
+    for part, norm in zip(parts, norms, strict=True):
+        clip_grads_with_norm_(part, clip, torch.where(is_finite, norm, math.inf))
+    for gradient in chain(*gradients):
+        gradient.nan_to_num_(0)
+    rates = [group["lr"] for group in optimiser.param_groups]
+    for group, rate in zip(optimiser.param_groups, rates, strict=True):
+        group["lr"] = rate * is_finite
     optimiser.step()
+    for group, rate in zip(optimiser.param_groups, rates, strict=True):
+        group["lr"] = rate
     if type(optimiser) not in (torch.optim.Adam, torch.optim.AdamW):  # others amplify how each processor rounds
         ranks.take_first_weights(learner)
-    return True
-
-
-def statistics_of(learner: FlowNetwork) -> list[tuple[Tensor, Tensor]]:
-    """Its buffers, each with a copy to `put_back`."""
-    return [(buffer, buffer.clone()) for buffer in learner.buffers()]
-
-
-def put_back(statistics: list[tuple[Tensor, Tensor]]) -> None:
-    """Give buffers, such as batch normalisation's statistics, the values that they had before a step."""
-    for buffer, value in statistics:
-        buffer.copy_(value)
+    return is_finite

@@ -10,21 +10,21 @@ from typing import Any
 from mdflow.config import FROM_TEACHER, SHIPPED, UNTRAINED, DistillConfig, PretrainConfig, RunConfig
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
-from mdflow.labels.cache import MOST_BYTES, room_at
 from mdflow.migrations.runs import CORRECTED, read_record
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import check_crop
 from mdflow.system import local_ranks, ranks
 from mdflow.system.memory import shareable_bytes
 from mdflow.system.settings import flat, nested, overlay, typed_settings, warn_once
-from mdflow.training.devices import pick_device
+from mdflow.training.devices import gpu_bytes, pick_device
 from mdflow.training.runs.folder import begun, run_config
 from mdflow.training.start import start_of, starting_network
 from teachers import known_name
 
 ANEW = "To change them, start another -o from its weights with --init."
 MOST_WORKERS = 16  # of a rank
-PAIR_BYTES = 144  # for each pixel of data.frame: two wide frames of twice its sides, with their flows and masks
+GPU_BYTES = 2 << 30  # of a GPU's memory for each usual batch of a light network
+GPU_PAIRS = 1024  # with pseudo-labels, in a GPU's pool
 # The values that choose AdamW, SOAP and Adam, each with the settings of a recipe that would override the choice.
 CHOOSING = {
     "orthogonal": (False, ["soap"]),
@@ -123,10 +123,10 @@ def others_off(typed: Mapping[str, Any]) -> dict[str, bool]:
 def for_device(config: PretrainConfig | DistillConfig, one_pair: bool, gpu_factor: int = 1) -> dict[str, Any]:
     """The settings that follow from the machine. `one_pair`: whether the recipe takes one a step on each core.
 
-    A GPU gets up to `gpu_factor` times the usual batch, as far as there is a loader worker for each usual one.
+    A GPU gets up to `gpu_factor` times the usual batch, as far as its memory goes.
     """
     usual = DistillConfig()
-    if pick_device(config.device).type == "cpu":
+    if (device := pick_device(config.device)).type == "cpu":
         if one_pair and ranks.count() == 1:
             cores = local_ranks.usable() if config.minutes else 1
             return {"batch_size": cores, "data": {"workers": 0}}
@@ -135,12 +135,10 @@ def for_device(config: PretrainConfig | DistillConfig, one_pair: bool, gpu_facto
     memory = shareable_bytes()
     workers = min(cores - 1, memory >> 30) // int(os.environ.get("LOCAL_WORLD_SIZE", 1))  # a gigabyte for each
     workers = min(max(workers, 1), MOST_WORKERS)
-    derived = {"batch_size": usual.batch_size * min(gpu_factor, workers) * ranks.count(), "data": {"workers": workers}}
-    if isinstance(config, DistillConfig):
-        each = PAIR_BYTES * math.prod(config.data.frame)
-        derived["pairs"] = max(
-            min(max(memory // 4 // each, usual.pairs), min(room_at(config.out), MOST_BYTES) // each), 1
-        )
+    factor = min(gpu_factor, max(gpu_bytes(device)[1] // GPU_BYTES, 1)) if device.type == "cuda" else 1
+    derived = {"batch_size": usual.batch_size * factor * ranks.count(), "data": {"workers": workers}}
+    if isinstance(config, DistillConfig) and device.type == "cuda":
+        derived["pairs"] = GPU_PAIRS * ranks.count()
     return ranks.from_first(derived)
 
 

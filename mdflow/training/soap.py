@@ -2,6 +2,7 @@
 
 from typing import Any
 
+import torch
 from pytorch_optimizer import SOAP
 from torch import Tensor, device
 
@@ -13,38 +14,63 @@ MOMENTUM = "exp_avg_projected"  # in a weight's state, so that a resumed run rou
 
 
 class Soap(SOAP):
-    """The library's spends its first gradient on the bases alone; this one also moves by it."""
+    """The library's spends its first gradient on the bases alone; this one also moves by it, and can be recorded.
+
+    Its rates may be tensors. Whoever makes its groups "capturable" calls `count_step` before each step.
+    """
 
     def __init__(self, groups: list[dict[str, Any]], lr: float, weight_decay: float) -> None:
         super().__init__(groups, lr, BETAS, COVARIANCES, weight_decay, RENEWED_EVERY)
+        self.correction = next(one for group in self.param_groups for one in group["params"]).new_ones(())
 
+    @torch.no_grad()
+    def count_step(self) -> None:
+        """The host's part of the next step: Adam's bias correction, and new bases when they are due."""
+        number = self.param_groups[0].get("step") or 1
+        for group in self.param_groups:
+            group["step"] = number + 1
+        self.correction.fill_((1 - BETAS[1] ** number) ** 0.5 / (1 - BETAS[0] ** number))
+        for state in filter(None, self.state.values()) if (number - 1) % RENEWED_EVERY == 0 else ():
+            squares = state["exp_avg_sq"]
+            there = {key: moved(state[key], eigh_device(squares.device)) for key in ("GG", "Q", "exp_avg_sq")}
+            for basis, new in zip(state["Q"], self.get_orthogonal_matrix_qr(there), strict=True):
+                if len(basis):  # in place, where a recorded step reads them
+                    basis.copy_(new)
+            squares.copy_(there["exp_avg_sq"])  # which are sorted with the bases
+            if MOMENTUM in state:
+                state[MOMENTUM].copy_(self.project(state["exp_avg"], state))
+
+    @torch.no_grad()
     def step(self, closure: Any = None) -> Any:
-        """One step by the gradients that are there."""
-        if not self.state:
-            super().step()
-        return super().step(closure)
+        """One step by the gradients that are there.
 
-    def project(self, grad: Tensor, state: Any, *more: Any, **named: Any) -> Tensor:
-        """A step's gradient or the momentum into a weight's bases, or the step back from them.
-
-        The projection is linear. So until the bases are renewed, a convolution's projected momentum is the running mean
-        of its projected gradients, which saves one of a step's three projections.
+        The projection is linear. So until the bases are renewed, the projected momentum is the running mean of the
+        projected gradients, which saves one of a step's three projections.
         """
-        if not is_convolution(state):
-            return super().project(grad, state, *more, **named)
-        if named.get("project_type") == "backward":
-            return projected(grad, state["Q"], is_back=True)
-        if grad is state["exp_avg"]:
-            if MOMENTUM not in state:
-                state[MOMENTUM] = projected(grad, state["Q"])
-            return state[MOMENTUM]
-        found = projected(grad, state["Q"])
-        if MOMENTUM in state:
-            state[MOMENTUM].lerp_(found, 1 - BETAS[0])
-        return found
+        if not self.param_groups[0].get("capturable"):
+            self.count_step()
+        for group in self.param_groups:
+            self.init_group(group | {"step": 0})
+            rate, kept = group["lr"] * self.correction, 1 - group["lr"] * group["weight_decay"]
+            for weight in (one for one in group["params"] if one.grad is not None):
+                state = self.state[weight]
+                if MOMENTUM not in state:
+                    state[MOMENTUM] = self.project(state["exp_avg"], state).clone()
+                gradient = self.project(weight.grad, state)
+                state["exp_avg"].lerp_(weight.grad, 1 - BETAS[0])
+                spread = state["exp_avg_sq"].lerp_(gradient.square(), 1 - BETAS[1]).sqrt().add_(group["eps"])
+                move = self.project(state[MOMENTUM].lerp_(gradient, 1 - BETAS[0]) / spread, state, is_back=True)
+                weight.addcmul_(move, rate, value=-1).mul_(kept)
+                self.update_pre_conditioner(weight.grad, state, step=0)
+
+    def project(self, grad: Tensor, state: Any, is_back: bool = False) -> Tensor:  # type: ignore[override]
+        """A gradient or the momentum into a weight's bases, or a step back from them."""
+        if is_convolution(state):
+            return projected(grad, state["Q"], is_back)
+        return super().project(grad, state, project_type="backward" if is_back else "forward")
 
     def update_pre_conditioner(self, grad: Tensor, state: Any, *more: Any, **named: Any) -> None:
-        """Add a gradient to the covariances, with one product for a kernel's rows and columns; renew bases when due."""
+        """Add a gradient to the covariances, with one product for a kernel's rows and columns."""
         if is_convolution(state):
             sides = grad.flatten(1), grad.transpose(0, 1).flatten(1), grad.flatten(2).flatten(0, 1).T
             outputs, inputs, taps = (one @ one.T for one in sides)
@@ -58,16 +84,12 @@ class Soap(SOAP):
     def get_orthogonal_matrix(mat: Any) -> list[Tensor]:
         """The first bases, of a weight's covariances."""
         home = next((one.device for one in mat if len(one)), device("cpu"))
-        return moved(SOAP.get_orthogonal_matrix(moved(mat, "cpu" if home.type in NO_EIGH else home)), home)
+        return moved(SOAP.get_orthogonal_matrix(moved(mat, eigh_device(home))), home)
 
-    def get_orthogonal_matrix_qr(self, state: dict[str, Any], *more: Any, **named: Any) -> Any:
-        """The next ones; the second moments are sorted with them."""
-        state.pop(MOMENTUM, None)
-        home = state["exp_avg_sq"].device
-        there = {key: moved(state[key], "cpu" if home.type in NO_EIGH else home) for key in ("GG", "Q", "exp_avg_sq")}
-        bases = super().get_orthogonal_matrix_qr(there, *more, **named)
-        state["exp_avg_sq"] = there["exp_avg_sq"].to(home)
-        return moved(bases, home)
+
+def eigh_device(home: device) -> device:
+    """Where the bases of a device's weights are found."""
+    return device("cpu") if home.type in NO_EIGH else home
 
 
 def projected(kernels: Tensor, bases: list[Tensor], is_back: bool = False) -> Tensor:

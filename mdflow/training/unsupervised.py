@@ -145,6 +145,14 @@ def sizes_compared(config: UnsupervisedConfig, progress: float) -> tuple[int, ..
     return (1, *config.reduced) if progress < config.reduced_until else (1,)
 
 
+def changes_of(config: UnsupervisedConfig) -> list[float]:
+    """The shares of a run at which `unsupervised_loss` computes something else."""
+    shares = [config.smooth_until, *[config.reduced_until] * bool(config.reduced)]
+    shares += [config.mask_from] * (config.occlusion != "none")
+    shares += [config.forward_backward_from] * (config.occlusion == "forward_backward")
+    return [share for share in shares if 0 < share < 1]
+
+
 def add_terms(total: dict[str, Tensor], terms: dict[str, Tensor], weight: float = 1.0) -> None:
     """Add weighted terms to those of the same names."""
     for name, value in terms.items():

@@ -19,6 +19,7 @@ import torch
 from safetensors.numpy import load_file, save
 from torch import Tensor
 
+from mdflow.data.augment.head_crops import PooledExample, head_crops
 from mdflow.inference.core.preset import CONFIDENCE, stage_weights
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.stages import FUSION, FUSION_WIDTH, LAST
@@ -31,12 +32,13 @@ from mdflow.ops.last_step_evidence import CELL
 from mdflow.stored.shipped import PRESET_NETWORK, PRESET_STAGES
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
+from mdflow.training.head import head_loss
 from scripts.make_weights import video_textures
 from scripts.make_weights.scenes.dataset import Scenes
 from scripts.make_weights.scenes.pair import Pair
 from scripts.make_weights.stages import confidence, fusion, last_step
 from scripts.make_weights.stages.descent import descend
-from scripts.make_weights.stages.head import crop_of, head_loss, make_example, mirrored
+from scripts.make_weights.stages.head import make_example, mirrored
 from scripts.make_weights.stages.inputs import StageInputs
 from scripts.make_weights.stages.scenes import list_kinds, scenes
 from teachers import load
@@ -91,11 +93,11 @@ def train_head(head: Head, inputs: Inputs, minutes: float, rng: np.random.Genera
     The new ones alone have learned from still scenes to take faint motion for none.
     """
     old = {name: one.clone() for name, one in head.steps.state_dict().items()}
-    examples = [make_example(*one) for one in inputs]
+    examples = [PooledExample(make_example(*one), torch.device("cpu")) for one in inputs]
 
     def loss() -> Tensor:
-        crops = [mirrored(crop_of(examples[index], rng), rng) for index in rng.integers(len(examples), size=CROPS)]
-        return head_loss(head, crops)
+        chosen = [examples[index] for index in rng.integers(len(examples), size=CROPS)]
+        return head_loss(head, mirrored(head_crops(chosen, rng), rng))
 
     descend(HEAD, loss, head.steps, minutes)
     head.steps.load_state_dict(mixed_weights(head.steps.state_dict(), old, 0.5))

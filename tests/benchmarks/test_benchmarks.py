@@ -4,6 +4,7 @@ import sys
 
 import pytest
 import torch
+from augmenting import drawing
 
 from benchmarks import gpu
 from benchmarks.plain import plain_terms
@@ -83,7 +84,7 @@ def test_the_plain_training_has_the_loss_of_this_projects():
     network, sample = moving_network(), Synthetic(length=1, size=size, texture_count=2)[0]
     images = [torch.from_numpy(image).permute(2, 0, 1)[None] / 255 for image in (sample.image1, sample.image2)]
     batch = {"image1": images[0], "image2": images[1], "coloured1": images[0], "coloured2": images[1]}
-    found = sum(pretrain_step(network, config, batch, progress=0.5).values())
+    found = sum(drawing(pretrain_step)(network, config, batch, progress=0.5).values())
     found.backward()
     own = [parameter.grad.clone() for parameter in network.parameters()]
     network.zero_grad()

@@ -97,7 +97,7 @@ def test_from_nothing_by_the_clock_with_a_table_and_a_report(call, tmp_path, cap
     assert "report_pictures/01.jpg" in page and "teacher at the start" in page
     assert "the validation score" in page.partition("<img")[0]
     assert all(line.partition('points="')[2].partition('"')[0].count(",") > 2 for line in page.split("<polyline")[1:])
-    monkeypatch.setattr("mdflow.labels.sources.with_flow", None)  # finished turns need no labels
+    monkeypatch.setattr("mdflow.labels.sources.RefinedFlow.of_all", None)  # finished turns need no labels
     assert call("distill", *command, "--resume") == 0
     assert same(teacher.state_dict(), load_file(run / "teacher.safetensors"))
 

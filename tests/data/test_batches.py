@@ -14,14 +14,16 @@ import numpy as np
 import pytest
 import torch
 from films import counted, encode
-from torch.utils.data import default_collate
 
 from mdflow.config import AugmentConfig, DataConfig, RunConfig
-from mdflow.data.batches import Cached, Positions, batches, cut, label_planes, reverse, scaled, start_worker
+from mdflow.data.batches import Cached, cut, label_planes, reverse, scaled
 from mdflow.data.datasets.videos import Videos
 from mdflow.data.decoding.video import Video
+from mdflow.data.loader import Positions, start_worker
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
+from mdflow.system import ranks
+from mdflow.training.stream import batches
 
 HEIGHT, WIDTH = 24, 32
 
@@ -55,7 +57,7 @@ def stream(start: int = 0, count: int = 4, seed: int = 0, workers: int = 0, **op
     dataset = options.pop("dataset", None) or Noise()
     augment = AugmentConfig(colour=options.pop("colour", 0.0), crop=options.pop("crop", (16, 16)))
     config = RunConfig(data=data, augment=augment, batch_size=2, seed=seed)
-    return list(itertools.islice(batches(dataset, config, start, options.pop("labels", True), **options), count))
+    return list(itertools.islice(batches(dataset, config, start, labels=options.pop("labels", True), **options), count))
 
 
 def same(one: dict, other: dict) -> bool:
@@ -65,7 +67,7 @@ def same(one: dict, other: dict) -> bool:
 def test_a_batch_has_what_training_needs():
     batch = stream(count=1)[0]
     shapes = {key: (tuple(value.shape), value.dtype) for key, value in batch.items()}
-    image = ((2, 3, 16, 24), torch.uint8)
+    image = ((2, 3, 16, 24), torch.float32)
     assert shapes == {
         "image1": image,
         "image2": image,
@@ -76,11 +78,29 @@ def test_a_batch_has_what_training_needs():
     }
 
 
-@pytest.mark.parametrize(("workers", "colour"), [(0, 0.0), (0, 1.0), (1, 1.0)])
-def test_a_stream_from_a_step_on_is_the_stream_from_the_beginning(workers, colour):
-    whole = stream(count=6, colour=colour)
-    later = stream(start=3, count=3, workers=workers, colour=colour)
-    assert all(same(one, other) for one, other in zip(whole[3:], later, strict=True))
+@pytest.mark.parametrize(("workers", "colour", "reuse"), [(0, 0.0, 1), (0, 1.0, 1), (0, 1.0, 4), (1, 1.0, 4)])
+def test_a_stream_from_a_step_on_is_the_stream_from_the_beginning(workers, colour, reuse):
+    whole = stream(count=303, colour=colour, data={"reuse": reuse})
+    later = stream(start=300, count=3, workers=workers, colour=colour, data={"reuse": reuse})
+    assert all(same(one, other) for one, other in zip(whole[300:], later, strict=True))
+
+
+@pytest.mark.parametrize(("reuse", "reads"), [(1, 400), (4, 64 + 100)])
+def test_a_pair_is_read_for_so_many_samples(reuse, reads):
+    stream(count=200, dataset=(noise := Noise()), data={"reuse": reuse})
+    assert noise.reads == reads
+
+
+def test_two_ranks_draw_what_one_process_does_and_each_reads_only_its_own_pairs(monkeypatch):
+    asked = {"start": 40, "colour": 1.0, "data": {"reuse": 4}}
+    whole = stream(dataset=(everything := Noise()), **asked)
+    monkeypatch.setattr(ranks, "count", lambda: 2)
+    monkeypatch.setattr(ranks, "from_first", lambda value: value)
+    for rank in 0, 1:
+        monkeypatch.setattr(ranks, "number", lambda rank=rank: rank)
+        for own, batch in zip(stream(dataset=(noise := Noise()), **asked), whole, strict=True):
+            torch.testing.assert_close(own, {name: maps[rank : rank + 1] for name, maps in batch.items()})
+        assert 2 * noise.reads == everything.reads
 
 
 def test_another_seed_gives_other_batches():
@@ -251,8 +271,8 @@ def test_a_cache_keeps_flows_to_a_thirtieth_of_a_pixel():
 HELD = """
 import sys
 from mdflow.config import PretrainConfig
-from mdflow.data.batches import batches
 from mdflow.data.datasets.synthetic import Synthetic
+from mdflow.training.stream import batches
 
 data, augment = {"workers": 1, "frame": (64, 64), "resize": False}, {"crop": (64, 64)}
 config = PretrainConfig(batch_size=1, data=data, augment=augment)
@@ -264,7 +284,7 @@ print(next(sys.held)["image1"].shape[0])
 def test_a_process_that_never_closed_its_loader_ends_all_the_same():
     """Its workers ignore SIGTERM, so that Python's own way to end them would wait for ever."""
     done = subprocess.run([sys.executable, "-c", HELD], capture_output=True, text=True, timeout=240, check=False)
-    assert (done.returncode, done.stdout) == (0, "1\n"), done.stderr
+    assert (done.returncode, done.stdout.splitlines()[-1]) == (0, "1"), done.stderr
 
 
 def test_a_crop_larger_than_the_frames_asked_for_is_not_cut_down():
@@ -285,16 +305,14 @@ def test_labels_stay_where_the_picture_is_when_it_shrinks(width):
 
 @pytest.mark.parametrize(("workers", "frames"), [(16, 500), (0, 200), (3, 4)])
 def test_workers_share_the_decoding_and_give_the_same_batches(tmp_path, monkeypatch, workers, frames):
-    def in_turns(samples, sampler, workers, ahead=0):
+    def in_turns(samples, tasks, workers, collate):
         readers = itertools.cycle([copy.deepcopy(samples) for _ in range(workers or 1)])
-        return (default_collate([own[one] for one in keys]) for own, keys in zip(readers, sampler, strict=True))
+        return (collate([own[one] for one in keys]) for own, keys in zip(readers, tasks, strict=True))
 
     film = encode(tmp_path / "a.mp4", [counted(number % 50) for number in range(frames)], g="250", sc_threshold="0")
-    asked = {"start": 3, "count": frames // 2 + 10, "labels": False, "previous": True, "coloured_from": 9}
-    with monkeypatch.context() as batch_by_batch:
-        batch_by_batch.setattr("mdflow.data.batches.NEIGHBOURS", 0)
-        expected, decoded, remember = stream(dataset=Videos(film), **asked), [], Video._remember
-    monkeypatch.setattr("mdflow.data.batches.loaded", in_turns)
+    asked = {"count": 2000, "labels": False, "previous": True, "coloured_from": None, "data": {"reuse": 8}}
+    expected, decoded, remember = stream(dataset=Videos(film), **asked), [], Video._remember
+    monkeypatch.setattr("mdflow.training.stream.loaded", in_turns)
     monkeypatch.setattr(Video, "_remember", lambda *given: decoded.append(remember(*given)))
     video = Videos(film)
     video.clips[0].video.remembered = 97 * 48 * 64 * 3 // 2  # as many frames as of 720p

@@ -58,13 +58,21 @@ def order_of(dataset, *options):
     return np.concatenate(list(groups(dataset, *options)))
 
 
-def test_the_order_is_a_permutation_that_keeps_runs_together():
+def test_the_order_is_a_permutation_that_keeps_runs_together(monkeypatch):
+    monkeypatch.setattr("mdflow.data.order.RUNS_AT_ONCE", 2)
+    monkeypatch.setattr("mdflow.data.order.PAIRS_AT_ONCE", 20)
     dataset = Mixture([Runs(95, "a"), Numbers(5, "b")], [0.5, 0.5])
-    order = order_of(dataset, [3, 1], 2)
+    order = order_of(dataset, [3, 1])
     assert sorted(order) == list(range(len(dataset)))
-    assert np.array_equal(order, order_of(dataset, [3, 1], 2))
-    assert not np.array_equal(order, order_of(dataset, [3, 2], 2))
+    assert np.array_equal(order, order_of(dataset, [3, 1]))
+    assert not np.array_equal(order, order_of(dataset, [3, 2]))
     assert len(set(order[order < 95][:20] // 10)) <= 3
+
+
+def test_pairs_that_are_read_together_come_from_all_over_one_run_in_its_order():
+    order = order_of(Runs(200, "a"), 0, 5)
+    assert sorted(order) == list(range(200)) and len(set(order[:50] // 10)) > 5
+    assert (np.diff(order.reshape(-1, 5)) == 2).all() and (order.reshape(-1, 5)[:, 0] % 10 < 2).all()
 
 
 def test_without_runs_the_order_is_a_full_shuffle():

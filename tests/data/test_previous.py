@@ -3,11 +3,12 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from mdflow.config import AugmentConfig, DataConfig, PretrainConfig
-from mdflow.data.batches import Cached, Frames
+from mdflow.config import PretrainConfig
+from mdflow.data.batches import Cached
 from mdflow.data.datasets.frames import Frames as FrameFolders
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import write_image
+from mdflow.data.loader import Frames
 from mdflow.data.mixture import Mixture
 from mdflow.data.previous import WithPrevious, before, require_previous
 from mdflow.data.tolerant import Tolerant
@@ -67,8 +68,7 @@ def test_a_dataset_that_knows_no_order_has_none():
 
 def test_the_loader_says_which_pairs_have_one(tmp_path):
     dataset = WithPrevious(FrameFolders(numbered(tmp_path / "a", 4)))
-    data, augment = DataConfig(frame=(16, 24), resize=False), AugmentConfig(colour=0, crop=(16, 16))
-    frames = Frames(dataset, data, augment, seed=0, labels=False, previous=True, coloured_from=0)
+    frames = Frames(dataset, (16, 24), resize=False, seed=0, previous=True)
     for position in range(12):
         batch = frames[position, 1]
         red = {name: int(batch[name][0, 0, 0]) for name in ("image0", "image1", "image2")}

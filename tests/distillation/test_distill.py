@@ -2,17 +2,18 @@ import itertools
 
 import pytest
 import torch
+from augmenting import drawing
 from pictures import constant_flow, shifted_pair
 from toy import Pairs, Stopped, Translation, captured, distil
 
 from mdflow.config import DistillConfig
 from mdflow.distillation import method, paper
-from mdflow.distillation.paper import teach_student, teach_teacher
 from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.training.pseudo_labels.imitation import pseudo_labels
 
 STILL = {"flip_horizontal": 0, "flip_vertical": 0, "zoom": (0, 0), "stretch": 0, "rotation": 0, "eraser": 0}
+teach_student, teach_teacher = drawing(paper.teach_student, window=False), drawing(paper.teach_teacher)
 SIZE = (64, 64)
 pytestmark = pytest.mark.slow
 

@@ -13,9 +13,8 @@ from noisy import written
 from mdflow import open_dataset
 from mdflow.commands import main
 from mdflow.data.decoding.video import Video
-from mdflow.distillation import method
+from mdflow.distillation import labelling, method
 from mdflow.distillation.run import Run
-from mdflow.labels import stages
 from mdflow.labels.labels import FORWARD, Origin
 from mdflow.labels.sources import RefinedFlow
 from teachers import FURTHER_WEIGHTS, load
@@ -44,16 +43,17 @@ def run(flags):
 
 def test_a_drive_is_completed_from_the_frame_before_and_the_ground_also_when_resumed(monkeypatch):
     clip()
-    mask, learned, validated = stages.masked, set(), set()
+    mask, learned, validated = labelling.masked, set(), set()
 
-    def masked(confidence, device, pair):
+    def masked(confidence, device, pairs):
+        (pair,) = pairs
         learned.update(np.unique(pair.labels[FORWARD].origin).tolist())
-        return mask(confidence, device, pair)
+        return mask(confidence, device, pairs)
 
     def validate(run, *_):
         validated.update(np.unique([labels.origin for labels in run.validation.completed]).tolist())
 
-    monkeypatch.setattr(stages, "masked", masked)
+    monkeypatch.setattr(labelling, "masked", masked)
     monkeypatch.setattr(method, "validate", validate)
     travel, added = run("--teacher ladderflow --steps 2")["facts"]["travel"], {Origin.FRAME_BEFORE, Origin.GROUND}
     assert learned >= added and Origin.GROUND in validated
@@ -66,13 +66,14 @@ def test_a_drive_is_completed_from_the_frame_before_and_the_ground_also_when_res
 @pytest.mark.parametrize("is_recognised", [True, False])
 def test_labels_and_validation_keep_the_road_of_a_drive_that_is_not_taken_for_one(is_recognised, monkeypatch):
     clip()
-    mask, learned, validated = stages.masked, [], []
+    mask, learned, validated = labelling.masked, [], []
 
-    def masked(confidence, device, pair):
+    def masked(confidence, device, pairs):
+        (pair,) = pairs
         learned.append((pair.flows[FORWARD], pair.labels[FORWARD].flow))
-        return mask(confidence, device, pair)
+        return mask(confidence, device, pairs)
 
-    monkeypatch.setattr(stages, "masked", masked)
+    monkeypatch.setattr(labelling, "masked", masked)
     monkeypatch.setattr(method, "validate", lambda run, *_: validated.extend(run.validation.references))
     if not is_recognised:
         monkeypatch.setattr("mdflow.labels.drives.travel.Survey.travel", lambda _: None)
@@ -96,7 +97,8 @@ def test_a_large_drive_is_binned_until_its_frames_are_labelled_whole(monkeypatch
 
     def label_one(run, turn, *_):
         flow_of = RefinedFlow(run.networks["teacher"], refiner=True)
-        pair = run.source(turn, flow_of, run.networks["teacher"], context=True)(run.material.order.own_video(), 0)
+        source = labelling.Labelling(run, turn, flow_of, run.networks["teacher"]).source
+        (pair,) = source([source.reader[0][1]])
         sizes.append(pair.labels[FORWARD].flow.shape[:2])
 
     monkeypatch.setattr(method, "learn_offline", label_one)

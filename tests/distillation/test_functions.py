@@ -59,7 +59,7 @@ def test_modules_learn_in_place_and_go_on_for_more_steps_where_the_frames_have_m
 def test_the_network_that_is_named_learns_from_files_beside_the_frames(frames, role, monkeypatch):
     for frame in sorted(frames.iterdir())[:-1]:
         mdflow.write_flow(frame.with_suffix(".flo"), np.full((*mdflow.read_image(frame).shape[:2], 2), [-3, 0]))
-    monkeypatch.setattr("mdflow.labels.sources.with_flow", None)  # no network labels
+    monkeypatch.setattr("mdflow.labels.sources.RefinedFlow.of_all", None)  # no network labels
     result = mdflow.distill(frames, "run", steps=2, labels=frames, settings=SMALL, **{role: Mine()})
     assert [path.stem for path in result.out.glob("*.safetensors")] == [role]
     assert set(read_metrics(result.out)) == {f"round1_{role}", f"round1_{role}/held-out"}

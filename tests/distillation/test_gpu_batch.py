@@ -25,22 +25,27 @@ def batches(request: Request) -> list[int]:
 
 
 @pytest.mark.parametrize(
-    ("settings", "sizes"), [("", [4, 16]), ("batch_size=6", [6, 6]), ("offline=false", [4, 4]), ("device=cpu", [1, 2])]
+    ("settings", "sizes"), [("", [4, 32]), ("batch_size=6", [6, 6]), ("offline=false", [4, 4]), ("device=cpu", [1, 2])]
 )
 def test_only_fastflownet_gets_a_larger_batch(settings: str, sizes: list[int]) -> None:
     assert batches(Request({}, overrides=["device=cuda", *settings.split()])) == sizes
 
 
 @pytest.mark.parametrize(
-    ("network", "recipe", "size"), [("fastflownet", None, 16), ("fastflownet", "paper", 4), ("raft", None, 4)]
+    ("network", "recipe", "size"), [("fastflownet", None, 32), ("fastflownet", "paper", 4), ("raft", None, 4)]
 )
 def test_pretraining_does_the_same(network: str, recipe: str | None, size: int) -> None:
     assert config_of(Request({"device": "cuda", "network__name": network}, recipe))[1].batch_size == size
 
 
-def test_a_stored_run_keeps_the_batch_that_little_shared_memory_gave_it(tmp_path: Path) -> None:
-    with pytest.MonkeyPatch.context() as docker:
-        docker.setattr("mdflow.training.request.shareable_bytes", lambda: 64 << 20)
+def test_fastflownet_from_random_weights_gets_larger_crops_on_a_gpu() -> None:
+    crops = [config_of(Request({"device": device}))[1].augment.crop for device in ("cuda", "cpu")]
+    assert crops == [(256, 320), (192, 256)]
+
+
+def test_a_stored_run_keeps_the_batch_that_a_small_gpu_gave_it(tmp_path: Path) -> None:
+    with pytest.MonkeyPatch.context() as small:
+        small.setattr("mdflow.training.request.gpu_bytes", lambda _: (2 << 30, 2 << 30))
         run = begin(Request({"out": tmp_path / "run", "device": "cuda"}))
     assert [batches(request) for request in requests(run).values()] == [[4, 4]] * 3
 
@@ -50,9 +55,9 @@ def test_the_plan_of_a_release_keeps_its_batch_on_a_gpu(tmp_path: Path) -> None:
     assert batches(Request({"device": "cuda"}, file=plan)) == batches(Request({}, file=plan))
 
 
-@pytest.mark.parametrize("memory", [16 << 30, 2 << 30, 64 << 20])
+@pytest.mark.parametrize("memory", [80 << 30, 8 << 30, 1 << 30])
 def test_a_larger_batch_sees_new_pairs_as_often(memory: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("mdflow.training.request.shareable_bytes", lambda: memory)
+    monkeypatch.setattr("mdflow.training.request.gpu_bytes", lambda _: (memory, memory))
     turns = [planned(Request({"device": device}))[1][1] for device in ("cpu", "cuda")]
     assert [turn.pair_every * turn.settings["batch_size"] for turn in turns] == [64, 64]
 

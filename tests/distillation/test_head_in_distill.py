@@ -59,7 +59,7 @@ def test_the_head_does_not_change_what_the_network_learns():
 
 def test_a_killed_run_resumes_to_the_same_head(monkeypatch):
     distilled("whole", "checkpoint_every=1", steps=3)
-    calls, learn = [], loop.learn
+    calls, learn = [], loop.Learning.__call__
 
     def killed_in_the_third_step(*given):
         calls.append(1)
@@ -67,7 +67,7 @@ def test_a_killed_run_resumes_to_the_same_head(monkeypatch):
             raise MemoryError
         return learn(*given)
 
-    monkeypatch.setattr(loop, "learn", killed_in_the_third_step)
+    monkeypatch.setattr(loop.Learning, "__call__", killed_in_the_third_step)
     with pytest.raises(MemoryError):
         distilled("killed", "checkpoint_every=1", steps=3)
     distilled("killed", "checkpoint_every=1", steps=3, resume=True)

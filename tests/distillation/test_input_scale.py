@@ -49,7 +49,7 @@ def test_supervise_logs_the_error_of_the_file_that_it_writes(size):
 def test_qat_does_not_shrink_the_loaders_shrunk_frames_again(resize):
     images = torch.from_numpy(panning(2, size=(128, 128))).permute(0, 3, 1, 2)[:, None] / 255
     config = QuantizeConfig(augment={"crop": (128, 128)}, data={"resize": resize})
-    batch = {"coloured1": images[0], "coloured2": images[1]}
+    batch = {"corners": torch.zeros(1, 2, dtype=torch.long), "coloured1": images[0], "coloured2": images[1]}
     plain, halving = (load("fastflownet", "older", shrink=shrink).eval() for shrink in (1, 2))
     same, *mixed = (
         qat_step(*both, config, batch)["imitation"].item()

@@ -45,7 +45,7 @@ def test_a_turn_adds_it_for_the_feature_encoder_and_keeps_its_other_loss(options
     turn = turn.changed({"supervised.uncertainty": 0.1 * ("uncertainty" in options)})
     network, images = create("raft_small", iterations=1, **options), torch.rand(2, 1, 3, 64, 64)
     batch = {"image1": images[0], "image2": images[1], "flow12": torch.ones(1, 2, 64, 64)}
-    batch |= {"valid1": torch.ones(1, 1, 64, 64), "plain": torch.tensor([False])}
+    batch |= {"valid1": torch.ones(1, 1, 64, 64), "weight": torch.ones(1, 1, 64, 64), "own1": torch.ones(0, 1, 64, 64)}
     terms, plain = (
         label_terms(one, one.config(config), network, batch) for one in (turn, turn.changed({"matching": 0}))
     )

@@ -93,14 +93,12 @@ def test_a_published_training_builds_on_the_plain_defaults(file):
         assert pretraining.config_of(Request({}, file=file)) == ("paper", build(PretrainConfig, file))
 
 
-@pytest.mark.parametrize(("room", "pairs"), [(1 << 40, 728), (1 << 30, 91)])
-def test_a_gpu_gets_workers_by_the_cores_and_pairs_by_the_memory_and_the_disk(monkeypatch, room, pairs):
-    monkeypatch.setattr("mdflow.training.request.room_at", lambda _: room)
+def test_a_gpu_gets_workers_by_the_cores_and_a_larger_pool(monkeypatch):
     monkeypatch.setattr("os.sched_getaffinity", lambda _: range(8), raising=False)
     monkeypatch.setattr("mdflow.training.request.shareable_bytes", lambda: 32 << 30)
     with pretended_gpus():
         _, config = config_of(Request({}))
-    assert (config.offline, config.batch_size, config.data.workers) == (True, 16, 7) and config.pairs == pairs
+    assert (config.offline, config.batch_size, config.data.workers) == (True, 32, 7) and config.pairs == 1024
 
 
 @pytest.mark.parametrize("start", ["shipped", "untrained"])

@@ -14,6 +14,7 @@ import mdflow
 from mdflow.commands import main
 from mdflow.config import DistillConfig
 from mdflow.data.sample import PairList, Sample
+from mdflow.distillation import labelling
 from mdflow.distillation import run as shared
 from mdflow.distillation.decide import NOISY
 from mdflow.distillation.facts import Facts, measure
@@ -107,7 +108,7 @@ def test_a_run_measures_the_noise_and_its_plan_repeats_it(noise, step, factor, t
     written(tmp_path / "clip", panning(3, step=step, noise=noise, size=(100, 150)))
     with (
         patch.object(shared, "with_rates", wraps=shared.with_rates) as rates,
-        patch.object(shared, "camera_example", wraps=shared.camera_example) as examples,
+        patch.object(labelling, "camera_example", wraps=labelling.camera_example) as examples,
     ):
         mdflow.distill("clip", "run", steps=2, student="ladderflow", settings=SMALL)
     assert rates.call_args.args[2] == pytest.approx({"encoder": 4 * factor, "head": factor * 1e-3 / 1.5e-4})

@@ -1,26 +1,19 @@
-import pickle
 from dataclasses import replace
 from functools import partial
-from itertools import islice
 
 import numpy as np
 import pytest
 import torch
-from planning import plan_of
 from pretended_gpu import pretended_gpus
 from toy import Pairs, Translation
 
 from mdflow import write_flow
 from mdflow.config import DistillConfig
 from mdflow.data.split import Division, ForTraining
-from mdflow.distillation.loss import label_terms
-from mdflow.distillation.renewal import Window
-from mdflow.labels.cache import LabelCache
 from mdflow.labels.labels import LabelledPair
 from mdflow.labels.mask import masked
 from mdflow.labels.order import PairOrder
-from mdflow.labels.sources import FromNetwork, RefinedFlow, from_files
-from mdflow.training.devices import to_device
+from mdflow.labels.sources import FromFiles, FromNetwork, RefinedFlow
 
 CONFIG = DistillConfig(offline=True, batch_size=1, data={"frame": (64, 64), "workers": 0}, augment={"crop": (32, 32)})
 mask = partial(masked, CONFIG.confidence, torch.device("cpu"))
@@ -29,9 +22,11 @@ mask = partial(masked, CONFIG.confidence, torch.device("cpu"))
 def labels(video, network, count, refiner=False, start=0, **settings):
     whole = Division([], frozenset(), range(len(video)), len(video))
     order = PairOrder(ForTraining(video, whole), CONFIG.model_copy(update=settings))
-    source = partial(from_files, order.files) if order.files else FromNetwork(RefinedFlow(network, refiner))
+    source = (
+        FromFiles(order.video, order.files) if order.files else FromNetwork(order.video, RefinedFlow(network, refiner))
+    )
     indices = [order.index_of(number) for number in range(start, start + count)]
-    found = {index: mask(source(order.own_video(), index)).sample() for index in set(indices)}
+    found = {index: mask(source([source.reader[index][1]]))[0].sample() for index in set(indices)}
     return [found[index] for index in indices]
 
 
@@ -65,22 +60,6 @@ def test_renewed_pairs_go_round_the_whole_video_from_any_start(tmp_path, files):
     assert len(set(whole[:6])) == 6 and whole[6:12] == whole[:6] and whole[8:] == late
 
 
-def test_a_batch_depends_on_step_and_turn_alone_and_teaches(tmp_path):
-    turn = plan_of(CONFIG, [])[0]
-
-    def stream(shift, start):
-        window = Window(CONFIG, LabelCache(tmp_path), lambda _: 0, Pairs().__getitem__)
-        return window.batches(turn.model_copy(update={"shift": shift}), Translation(), start)
-
-    _, second = islice(stream(2000, 0), 2)
-    assert torch.equal(next(stream(2000, 1))["image1"], second["image1"])
-    assert not torch.equal(next(stream(3000, 1))["image1"], second["image1"])
-    second = to_device(second, torch.device("cpu"))
-    second["flow12"][:] = 3
-    assert label_terms(turn, CONFIG, Translation(3, 3), second)["supervised"] < 1e-4
-    assert label_terms(turn, CONFIG, Translation(0, 3), second)["supervised"].item() > 2.99
-
-
 def test_a_gpu_labels_as_a_cpu_does():
     alone = labels(Pairs(2), Translation(2.4, 0.3), 2, True)
     with pretended_gpus():
@@ -91,16 +70,15 @@ def test_a_gpu_labels_as_a_cpu_does():
 def test_without_a_backward_flow_the_mask_drops_what_does_not_fit_or_is_unknown():
     pair = replace(Pairs()[0], flow21=None, valid1=np.ones((64, 64), bool))
     pair.flow12[20:30, 20:30], pair.valid1[40:45] = 9, False
-    valid = mask(LabelledPair.of(pair)).sample().valid1
+    valid = mask([LabelledPair.of(pair)])[0].sample().valid1
     assert valid.mean() > 0.6 and not valid[20:30, 20:30].any() and not valid[40:45].any()
 
 
-def test_workers_map_the_labels_and_get_no_copy(tmp_path):
-    pair, cache = Pairs()[0], LabelCache(tmp_path)
-    cache[7] = pair
-    sent = pickle.dumps(cache)
-    assert len(sent) < 1000
-    got = base = pickle.loads(sent)[7].flow21
-    while not isinstance(base, np.memmap):
-        base = base.base
-    assert np.array_equal(got, pair.flow21) and np.array_equal(cache[7].image2, pair.image2)
+def test_pairs_of_several_sizes_are_masked_together_as_each_is_alone():
+    pairs = [
+        LabelledPair.of(one) for one in (Pairs()[0], Pairs()[1], Pairs(size=32)[0], replace(Pairs()[2], flow21=None))
+    ]
+    pairs[1].labels[1, 2].flow[20:30] = 9
+    for pair, together in zip(pairs, mask(pairs), strict=True):
+        assert np.array_equal(together.sample().valid1, mask([pair])[0].sample().valid1)
+    assert mask(pairs)[0].sample().valid1[20:30].any() and not mask(pairs)[1].sample().valid1[20:30].any()

@@ -13,7 +13,8 @@ import mdflow
 from mdflow.commands import main
 from mdflow.data.batches import scaled
 from mdflow.data.split import LARGEST, bounded
-from mdflow.labels.cache import LabelCache
+from mdflow.distillation import labelling
+from mdflow.labels.entries import PAIR_BYTES
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.history import read_metrics
 from teachers import load
@@ -78,13 +79,13 @@ def test_pretraining_does_not_learn_from_what_validates(monkeypatch):
     assert all(frames) and frames[0].isdisjoint(frames[1])
 
 
-def test_the_cache_fits_the_disk_and_can_be_made_smaller_on_resuming(monkeypatch, caplog):
-    pair_bytes = 24 * panning(1)[0, ..., 0].size
-    monkeypatch.setattr("mdflow.distillation.training_data.room_at", lambda _: pair_bytes)
-    with pytest.raises(mdflow.InputError, match="no room for pseudo-labels"):
+def test_the_pool_fits_the_memory_and_can_be_made_smaller_on_resuming(monkeypatch, capsys):
+    pair_bytes = PAIR_BYTES * panning(1)[0, ..., 0].size
+    monkeypatch.setattr("mdflow.training.pool_size.pool_bytes", lambda _: pair_bytes)
+    with pytest.raises(mdflow.InputError, match="MB for the training pairs, and a process needs"):
         learned_steps([0], 1)
-    monkeypatch.setattr("mdflow.distillation.training_data.room_at", lambda _: 3 * pair_bytes)
-    assert learned_steps([0, -1], 1) == 1 and "room for 3 of the 128" in caplog.text
+    monkeypatch.setattr("mdflow.training.pool_size.pool_bytes", lambda _: 3 * pair_bytes)
+    assert learned_steps([0, -1], 1) == 1 and "up to 3 pair(s), which is all that fit" in capsys.readouterr().out
     assert learned_steps([0, -1, -2], 2, "pairs=2", "renew=true") == 2
 
 
@@ -103,8 +104,8 @@ def test_tensorboard_forgets_the_steps_that_a_stage_takes_again(tmp_path):
 @pytest.mark.parametrize("refiner", [True, False])
 def test_pairs_are_labelled_and_validated_at_the_videos_size_whatever_the_frame(refiner, tmp_path, monkeypatch):
     written(tmp_path / "square", panning(3, step=8, noise=3, size=(192, 192)))
-    shapes, store = set(), LabelCache.__setitem__
-    monkeypatch.setattr(LabelCache, "__setitem__", lambda *given: shapes.add(given[2].flow12.shape) or store(*given))
+    shapes, store = set(), labelling.directions_of
+    monkeypatch.setattr(labelling, "directions_of", lambda *given: shapes.add(given[0].flow12.shape) or store(*given))
     settings = [*SMALL, "data.frame=[64,64]", f"refiner={refiner}", "teacher.options.head=false"]
     mdflow.distill("square", "run", steps=1, student="ladderflow", settings=settings)
     assert np.load("run/checkpoints/start_held_out.npz")["0_image1"].shape == (192, 192, 3)

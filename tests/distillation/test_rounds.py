@@ -2,6 +2,7 @@
 
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import patch
 
 import pytest
 from planning import plan_of
@@ -38,12 +39,6 @@ def run(teacher, student, ends, /, judge=validation, **settings):
     networks, turns, ends = {TEACHER: Translation(teacher), STUDENT: Translation(student)}, [], iter(ends)
 
     class Pretended(Run):
-        def source(self, *_, **__):
-            return None
-
-        def window(self, *_):
-            return SimpleNamespace(batches=dict, close=list)
-
         def train(self, turn, *_):
             turns.append((SimpleNamespace(stage=turn.stage, share=turn.share), error(networks[turn.role])))
             networks[turn.role].motion.data[0] = next(ends)
@@ -53,7 +48,8 @@ def run(teacher, student, ends, /, judge=validation, **settings):
 
     config = DistillConfig(**{"offline": True, "never_worse": True} | settings)
     done = Pretended(config, networks, SimpleNamespace(video=None), Onlooker(Path("none")), None, judge)
-    follow(done, plan_of(config, []))
+    with patch("mdflow.distillation.method.Labelling"):
+        follow(done, plan_of(config, []))
     return [error(network) for network in networks.values()], turns, " ".join(done.remarks)
 
 

@@ -15,12 +15,10 @@ from noisy import panning, written
 from toy import Translation
 
 from mdflow.config import AugmentConfig, DistillConfig
-from mdflow.data.augment.copy_paste import outlines_of
+from mdflow.data.augment.copy_paste import outlines
 from mdflow.data.sample import Sample
 from mdflow.distillation.validation.classical import ByClassicalReference
 from mdflow.errors import InputError
-from mdflow.labels.cache import LabelCache
-from mdflow.labels.samples import packed, unpacked
 from mdflow.networks import create
 from mdflow.networks.checkpoint import read_network
 from mdflow.system.settings import build
@@ -84,10 +82,8 @@ def test_a_new_head_learns_masked_labels_and_augmented_views(tmp_path):
     assert has_new_head(network) and not has_new_head(create("fastflownet", head=True))
     kept = np.broadcast_to(np.arange(128) < 64, (64, 128)).copy()
     pair = replace(pair, flow12=np.where(kept[..., None], (-2, 0), 999).astype(np.float32), valid1=kept)
-    cache = LabelCache(tmp_path)
     views = views_of(network, pair, AugmentConfig(), rng := np.random.default_rng(0))
-    cache.write("0.head", packed([camera_example(network, pair, False, rng), *views]))
-    own, *views = unpacked(cache.read("0.head"))
+    own = camera_example(network, pair, False, rng)
     assert np.array_equal(own.weight[..., 0] > 0, kept) and len({one.image1.tobytes() for one in views}) == 3
     assert all(0 < np.abs(one.flow12 * one.weight).max() < 500 for one in views)
 
@@ -95,10 +91,10 @@ def test_a_new_head_learns_masked_labels_and_augmented_views(tmp_path):
 def test_each_pair_has_its_own_views_but_outlines_are_drawn_once():
     pair = Sample("", *panning(2), np.zeros((64, 128, 2), np.float32))
     network = create("fastflownet", shrink=2, head=True).eval()
-    outlines_of.cache_clear()
+    outlines.cache_clear()
     found = [views_of(network, pair, AugmentConfig(), np.random.default_rng(place)) for place in range(3)]
     assert len({view.flow12.tobytes() for views in found for view in views}) == 9
-    assert outlines_of.cache_info().misses == 1
+    assert outlines.cache_info().misses == 1
 
 
 @pytest.mark.parametrize(("typed", "meant"), [("Classical", "classical"), ("no", False), ("1", True)])

@@ -6,10 +6,9 @@ from noisy import panning, written
 
 import mdflow
 from mdflow.data.sample import Sample
-from mdflow.distillation import method
+from mdflow.distillation import labelling, method
 from mdflow.distillation import run as shared
 from mdflow.labels import stages
-from mdflow.labels.cache import LabelCache
 from mdflow.labels.labels import FORWARD, LabelledPair, Origin
 
 
@@ -23,10 +22,10 @@ def with_still_corner(pair):
 
 
 def test_a_stage_in_the_list_changes_what_is_learned_and_the_reference(tmp_path, monkeypatch):
-    listed, store, settle, learned, references = stages.stages_of, LabelCache.__setitem__, method.validate, [], []
-    for user in method, shared:
+    listed, store, settle, learned, references = stages.stages_of, labelling.directions_of, method.validate, [], []
+    for user in labelling, shared:
         monkeypatch.setattr(user, "stages_of", lambda *arguments: [with_still_corner, *listed(*arguments)])
-    monkeypatch.setattr(LabelCache, "__setitem__", lambda *given: store(*given) or learned.append(given[0][given[1]]))
+    monkeypatch.setattr(labelling, "directions_of", lambda *given: learned.append(given[0]) or store(*given))
     monkeypatch.setattr(
         method, "validate", lambda run, *more: references.extend(run.validation.references) or settle(run, *more)
     )
@@ -43,14 +42,6 @@ def test_a_pair_knows_its_clip(tmp_path):
     for name in "ab":
         written(tmp_path / name, panning(3, step=4, noise=2))
     assert [LabelledPair.of(pair).clip for pair in mdflow.open_dataset(tmp_path)] == list("aabb")
-
-
-def test_a_cached_pair_that_marks_its_own_labels_opens_with_the_added_ones(tmp_path):
-    image, valid, own = np.zeros((1, 3, 3), np.uint8), np.array([[1, 1, 0]], bool), np.array([[1, 0, 0]], bool)
-    masks = {"valid1": valid, "valid2": own, "visible1": own, "visible2": own}
-    (cache := LabelCache(tmp_path)).write("0.pair", {"image1": image, "image2": image, **masks})
-    assert cache[0].added1.tolist() == [[False, True, False]] and not cache[0].added2.any()
-    assert cache[0].visible1 is None
 
 
 def test_what_a_source_does_not_know_has_no_label():

@@ -5,14 +5,16 @@ from pathlib import Path
 
 import numpy as np
 import pytest
+import torch
 from safetensors.numpy import load_file
 
 from mdflow import Predictor, open_dataset
+from mdflow.data.augment.head_crops import Example, PooledExample, head_crops
 from mdflow.kernels.core_library import has_core
 from mdflow.ops.directions import warp
 from mdflow.stored.shipped import PRESET_NETWORK, PRESET_STAGES
 from scripts.make_weights import train_stages
-from scripts.make_weights.stages.head import Example, crop_of, mirrored
+from scripts.make_weights.stages.head import mirrored
 from teachers import load
 
 DATA = Path(__file__).parents[2] / "data"
@@ -37,10 +39,11 @@ def test_each_stage_goes_on_from_its_shipped_weights(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("seed", range(6))
 def test_a_mirrored_crop_for_the_head_moves_as_its_label_and_its_start_say(seed, monkeypatch):
-    monkeypatch.setattr("scripts.make_weights.stages.head.NOISY", 0)
+    monkeypatch.setattr("mdflow.data.augment.head_crops.NOISY", 0)
     rng = np.random.default_rng(seed)
     image, flow = rng.integers(0, 256, (192, 256, 3), np.uint8), np.full((192, 256, 2), (12, -9), np.float32)
     example = Example(np.tile(flow[::8, ::8] / 8, 2), flow, flow[..., :1] / 12, image, np.roll(image, (-9, 12), (0, 1)))
-    start, truth, weight, one, two = (one.permute(1, 2, 0).numpy() for one in mirrored(crop_of(example, rng), rng))
+    crops = mirrored(head_crops([PooledExample(example, torch.device("cpu"))], rng), rng)
+    start, truth, weight, one, two = (one[0].permute(1, 2, 0).numpy() for one in crops.values())
     assert np.abs(warp(two, truth) - one)[16:-16, 16:-16].max() < 1e-3 and 0.9 < one.max() <= 1
     assert 8 * start == pytest.approx(np.tile(truth[::8, ::8], 2)) and (weight == 1).all()

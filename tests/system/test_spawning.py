@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 import torch
 
-from mdflow.data.batches import loaded
+from mdflow.data.loader import loaded
 
 
 class Meeting:
@@ -37,7 +37,7 @@ def meet(folder: Path, patience: float) -> Meeting:
 @pytest.mark.skipif(sys.platform == "win32", reason="there a process inherits no open file")
 def test_a_worker_does_not_wait_for_the_one_before_it(tmp_path: Path) -> None:
     batches = list(loaded(Meeting(tmp_path, 60), [[0], [1]], workers=2))
-    assert [(int(batch["workers"]), int(batch["bytes"])) for batch in batches] == [(2, 1 << 20)] * 2
+    assert [(int(batch["workers"]), int(batch["bytes"])) for (batch,) in batches] == [(2, 1 << 20)] * 2
 
 
 def test_workers_start_without_room_for_a_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -45,5 +45,5 @@ def test_workers_start_without_room_for_a_file(tmp_path: Path, monkeypatch: pyte
         raise OSError("No space left on device")
 
     monkeypatch.setattr("tempfile.TemporaryFile", full)
-    (batch,) = loaded(Meeting(tmp_path, 0), [[0]], workers=1)
+    ((batch,),) = loaded(Meeting(tmp_path, 0), [[0]], workers=1)
     assert int(batch["bytes"]) == 1 << 20

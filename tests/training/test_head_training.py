@@ -6,18 +6,17 @@ import cv2
 import numpy as np
 import pytest
 import torch
+from augmenting import CPU
 from noisy import panning
 from planning import plan_of
-from torch.utils.data import default_collate
 
 from mdflow.config import AugmentConfig, DistillConfig, OptimiserConfig
-from mdflow.data.augment.head_crops import CROP, crop_of
+from mdflow.data.augment.head_crops import CROP, PooledExample, head_crops
+from mdflow.data.augment.samples import plain_crops
 from mdflow.data.sample import Sample
 from mdflow.distillation.loss import label_terms
-from mdflow.labels.cache import LabelCache
-from mdflow.labels.samples import LabelSamples
+from mdflow.labels.entries import directions_of
 from mdflow.ops.geometry import enlarge, inside_frame, warp
-from mdflow.training.devices import to_device
 from mdflow.training.head import camera_example, head_loss, learning_head
 from mdflow.training.optimiser import update, with_rates
 from teachers import load
@@ -35,7 +34,7 @@ def pan(step, size=(250, 330), told=None):
 
 
 def crops(example, count, rng):
-    return to_device(default_collate([crop_of(example, rng) for _ in range(count)]), torch.device("cpu"))
+    return head_crops([PooledExample(example, CPU)] * count, rng)
 
 
 @pytest.mark.parametrize("size", [(250, 330), (70, 90)])
@@ -62,16 +61,15 @@ def test_a_moving_camera_gets_no_small_objects_where_it_rests(network):
 
 
 @pytest.mark.parametrize(("camera", "weight"), [(0, 11), (3, 1)])
-def test_the_network_itself_pays_more_for_a_walker_only_before_a_fixed_camera(network, tmp_path, camera, weight):
-    pair, cache = replace(pan(camera, (128, 192)), valid1=np.ones((128, 192), bool)), LabelCache(tmp_path)
+def test_the_network_itself_pays_more_for_a_walker_only_before_a_fixed_camera(network, camera, weight):
+    pair = replace(pan(camera, (128, 192)), valid1=np.ones((128, 192), bool))
     pair.flow12[60:80, 90:100, 1], pair.valid1[60:64] = 2, False
-    cache[0] = pair
-    cache.write("0.head", camera_example(network, pair, False, np.random.default_rng(0))._asdict())
-    sample = LabelSamples(cache, AugmentConfig(crop=(128, 192)), 0, for_head=True, fixed_camera=camera == 0)[0, 0, True]
-    assert torch.equal(sample["weight"], torch.where(sample["flow12"][1:] != 0, weight, 1.0) * sample["valid1"])
+    pooled, augment = directions_of(pair, CPU, weighs_motion=camera == 0), AugmentConfig(crop=(128, 192))
+    batch = plain_crops(pooled, np.ones(1), np.zeros(1, bool), augment, np.random.default_rng(0))
+    expected = torch.where(batch["flow12"][:, 1:].abs() > 1, weight, 1.0) * batch["valid1"]
+    torch.testing.assert_close(batch["weight"], expected, atol=1e-3, rtol=0)
 
-    config, batch = DistillConfig(offline=True), to_device(default_collate([sample]), torch.device("cpu"))
-    unweighted = {key: one for key, one in batch.items() if key != "weight"}
+    config, unweighted = DistillConfig(offline=True), batch | {"weight": batch["valid1"]}
     turn = plan_of(config, ["student", "teacher"])[-1]
     own, plain = (label_terms(turn, config, network.train(), one)["supervised"] for one in (batch, unweighted))
     assert own > plain if weight > 1 else own == plain  # the frames show no walker, so the network misses it

@@ -15,9 +15,12 @@ from mdflow.networks.own import as_flow_network, check_crop
 from mdflow.system import processor
 from mdflow.training import loop
 from mdflow.training.clock import Clock
-from mdflow.training.loop import Average, make_optimiser, pick_device, precision, set_rate, to_device, update
+from mdflow.training.devices import pick_device, precision
+from mdflow.training.optimiser import make_optimiser, set_rate, update
 from mdflow.training.runs.folder import open_run
 from mdflow.training.runs.watch import LARGEST_BAD_ROW
+from mdflow.training.step import Average
+from mdflow.training.stream import in_unit_range
 
 
 def settings(tmp_path, name: str = "run", **changes) -> RunConfig:
@@ -102,7 +105,8 @@ def test_a_finished_stage_is_not_trained_again(tmp_path):
     assert torch.equal(again.motion, expected.motion)
 
 
-def test_a_step_that_is_not_finite_changes_nothing(tmp_path):
+@pytest.mark.parametrize("optimiser", [{}, {"decoupled": False}, {"orthogonal": True}, {"soap": True}])
+def test_a_step_that_is_not_finite_moves_no_weight(tmp_path, optimiser):
     """Neither an infinite loss nor a finite one whose gradient is not."""
     network, seen = Translation(1, 1), []
 
@@ -115,7 +119,7 @@ def test_a_step_that_is_not_finite_changes_nothing(tmp_path):
             return {"bad": (network.motion - network.motion.detach()).abs().sqrt().sum()}
         return {"good": network.motion.sum()}
 
-    train(tmp_path, network=network, step=step, steps=5)
+    train(tmp_path, network=network, step=step, steps=5, optimiser=optimiser | {"weight_decay": 0.5})
     assert torch.equal(seen[1], seen[2])
     assert torch.equal(seen[3], seen[4])
     assert not torch.equal(seen[0], seen[1])
@@ -253,13 +257,13 @@ def test_a_run_leaves_with_the_average(tmp_path):
     assert not torch.equal(network.motion, state["learner"]["motion"])
 
 
-def test_batches_come_to_the_device_with_images_in_0_to_1():
+def test_a_batch_has_its_images_in_0_to_1():
     batch = {
         "image1": torch.tensor([0, 51, 255], dtype=torch.uint8),
         "flow12": torch.tensor([7.0]),
         "valid1": torch.tensor([True]),
     }
-    moved = to_device(batch, torch.device("cpu"))
+    moved = {name: in_unit_range(maps) for name, maps in batch.items()}
     assert moved["image1"].tolist() == pytest.approx([0, 0.2, 1])
     assert moved["flow12"].tolist() == [7]
     assert moved["valid1"].dtype == torch.bool
@@ -318,7 +322,7 @@ def test_a_log_file_gets_plain_lines_of_progress(tmp_path, monkeypatch, capsys, 
     loop.train(network, pull(network), stream, examine, config, 99, open_run(config), "stage", replan=lambda _: 3)
     *lines, rest = capsys.readouterr().err.split("\n")
     assert [line.partition(" [")[0] for line in lines] == [f"stage: step {step}" for step in steps]
-    assert "loss=" in lines[-1] and not rest and all(line.isprintable() for line in lines)
+    assert re.search(r"loss=\S+, [\d.]+ pairs/s", lines[-1]) and not rest and all(line.isprintable() for line in lines)
 
 
 @pytest.mark.parametrize(("terminal", "pattern"), [(False, r"(\S+) so far, (\S+) left"), (True, r"([\d:]+)<([\d:]+)")])

@@ -3,6 +3,7 @@ from dataclasses import replace
 
 import pytest
 import torch
+from augmenting import drawing, with_draws
 from pictures import shifted_pair
 from toy import Pairs, Stopped, Translation, captured
 
@@ -16,12 +17,12 @@ from mdflow.training.pretrain import (
     cut_crops,
     known_flows,
     label_loss,
-    pretrain_step,
     sees_itself_from,
 )
 from mdflow.training.runs.folder import open_run
 from mdflow.training.runs.history import read_metrics
 
+pretrain_step = drawing(pretrain.pretrain_step)
 STILL = {"flip_horizontal": 0, "flip_vertical": 0, "zoom": (0, 0), "stretch": 0, "rotation": 0, "eraser": 0}
 
 
@@ -47,9 +48,8 @@ def batch(dx: int = 3, dy: int = -1, height: int = 64, width: int = 80) -> dict[
 
 def test_crops_are_cut_alike_from_clean_and_coloured_frames():
     torch.manual_seed(0)
-    found = batch()
-    crops, window = cut_crops(found, settings(augment={"crop": (32, 48)}).augment)
-    coloured1, coloured2 = cut_coloured(found, window)
+    found = with_draws(batch(), augment := AugmentConfig(crop=(32, 48)))
+    crops, (coloured1, coloured2) = cut_crops(found, augment), cut_coloured(found, augment)
     assert crops.image1.shape == (2, 3, 32, 48)
     for index, (x, y) in enumerate(crops.origin.long().tolist()):
         part = found["image2"][index, :, y : y + 32, x : x + 48]
@@ -73,7 +73,7 @@ def test_at_the_true_flow_there_is_nothing_to_learn():
 def test_the_start_anchors_what_leaves_the_frame_and_by_less_what_is_hidden():
     """Motion of 16 px leaves the frame, 64 px wide, through a quarter of its columns; from the middle it does not."""
     still = AugmentConfig(**STILL, crop=(64, 64))
-    crops, _ = cut_crops(batch(16, 0, width=64), still)
+    crops = cut_crops(with_draws(batch(16, 0, width=64), still), still)
     flows, known = (torch.tensor([x, 0.0]).view(1, 2, 1, 1).repeat(4, 1, 64, 64) for x in (20.0, 16.0))
     flows[2:], known[2:] = -flows[2:], -known[2:]
     seen = [torch.ones(2, 1, 64, 64)] * 2
@@ -100,9 +100,9 @@ def test_the_starts_flow_of_whole_frames_labels_what_it_sees():
     """Motion of 16 px leaves the frame, 80 px wide, through its last columns: they get no label, the others do."""
     still = AugmentConfig(**STILL, crop=(64, 64))
     torch.manual_seed(0)
-    frames = batch(16, 0)
-    crops, window = cut_crops(frames, still)
-    known, seen = known_flows(Translation(16, 0), frames, window)
+    frames = with_draws(batch(16, 0), still)
+    crops = cut_crops(frames, still)
+    known, seen = known_flows(Translation(16, 0), frames, still)
     torch.testing.assert_close(known[:, 0].mean((1, 2)), torch.tensor([16.0, 16.0, -16.0, -16.0]))
     unlabelled = torch.cat([crops.origin[:, 0], 16 - crops.origin[:, 0]])  # columns, of flow12 and of flow21
     torch.testing.assert_close(1 - seen.mean((1, 2, 3)), unlabelled / 64, atol=0.02, rtol=0)
@@ -154,8 +154,8 @@ def test_coloured_frames_are_made_from_the_step_on_that_needs_them(steps, self_f
             pretrain_step(Translation(3, -1), config, one, number / steps)
         except KeyError:
             needing.append(number)
-    assert all(number >= sees_itself_from(config) for number in needing)
-    assert min(needing, default=steps) <= sees_itself_from(config) + 1
+    first = sees_itself_from(config)
+    assert first <= min(needing) <= first + 1 if weight else first is None and not needing
 
 
 def test_its_own_flow_of_clean_frames_is_a_label_where_it_is_visible(monkeypatch):

@@ -13,9 +13,9 @@ from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.networks import create
 from mdflow.networks.one_decoder import one_decoder, start_with_one_decoder
 from mdflow.ops.geometry import enlarge
-from mdflow.training.loop import Average
 from mdflow.training.muon import Orthogonal
 from mdflow.training.soap import BETAS, COVARIANCES, RENEWED_EVERY, Soap
+from mdflow.training.step import Average
 from mdflow.training.unsupervised import Crops
 from teachers import load
 
@@ -29,10 +29,10 @@ def seeded():
 def test_soap_takes_the_steps_of_its_library(shape):
     own, its = (torch.ones(shape, dtype=torch.float64, requires_grad=True) for _ in range(2))
     optimisers = Soap([{"params": [own]}], 0.1, 0.01), SOAP([its], 0.1, BETAS, COVARIANCES, 0.01, RENEWED_EVERY)
-    for _ in range(RENEWED_EVERY + 5):
+    for number in range(RENEWED_EVERY + 5):
         own.grad = its.grad = torch.randn_like(own)
-        for optimiser in optimisers:
-            SOAP.step(optimiser)
+        for optimiser in optimisers + optimisers[1:] * (number == 0):  # the library's first step only finds the bases
+            optimiser.step()
     torch.testing.assert_close(own, its, atol=1e-5, rtol=0)
 
 

@@ -6,9 +6,8 @@ from toy import Pairs, Translation
 from mdflow.config import SuperviseConfig
 from mdflow.networks import create
 from mdflow.training import supervise
-from mdflow.training.loop import update
+from mdflow.training.optimiser import update
 from mdflow.training.runs.folder import open_run
-from mdflow.training.supervise import supervised_step
 
 STILL = {"flip_horizontal": 0, "flip_vertical": 0, "zoom": (0, 0), "stretch": 0, "rotation": 0, "eraser": 0}
 SIZE = (64, 64)
@@ -22,6 +21,10 @@ def batch(dx: int = 4, dy: int = -3) -> dict[str, torch.Tensor]:
         "flow12": constant_flow(dx, dy, *SIZE),
         "valid1": torch.ones(1, 1, *SIZE, dtype=torch.bool),
     }
+
+
+def supervised_step(network, config, frames):
+    return supervise.supervised_step(network, config, supervise.augmented(frames, config.augment))
 
 
 def settings(**changes) -> SuperviseConfig:

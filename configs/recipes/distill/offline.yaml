@@ -22,7 +22,7 @@ optimiser: {learning_rate: 1.0e-3, orthogonal: true, constant: 0.3, weight_decay
 #   options, student_options   the network's, unless it starts from a file
 #   default_steps              of a run without a length
 #   batch_factor               times the device's batch size
-#   gpu_batch_factor           the same on a GPU, if the loader has as many workers
+#   gpu_batch_factor           the same on a GPU, if it has 2 GB for each
 #   samples_per_pair           of a process between newly labelled pairs, which gives `pair_every`
 # Under `videos` stand the values for a kind of video, named as for `--set teacher_turn.`. They apply once the run has
 # looked at its video: first those of its camera (fixed, turns or travels), then those of `noisy`. What you type stays.
@@ -42,7 +42,6 @@ turns:
 
   networks:
     # It errs mostly along motion boundaries, which a low exponent neglects. Two samples take 1.4 times as long as one.
-    # By an estimate, a GPU would wait for the launches of its small operations for three quarters of a step of four.
     fastflownet:
       new:
         one_decoder: true
@@ -50,7 +49,7 @@ turns:
         options: {border: replicate}
         plain: 0.5
         enlarged: 0.33
-        gpu_batch_factor: 4
+        gpu_batch_factor: 8
         cpu: {batch_factor: 2, first_pairs: 12, pair_every: 32}
         cuda: {samples_per_pair: 64}
         settings:
@@ -76,7 +75,7 @@ turns:
         plain: 0.25
         rendered: 0.35  # or it forgets very fast motion
         enlarged: 0.5
-        gpu_batch_factor: 4
+        gpu_batch_factor: 8
         cpu: {batch_factor: 2, first_pairs: 12, pair_every: 32, videos: {travels: {batch_size: 1, pair_every: 64}}}
         cuda: {samples_per_pair: 64}
         settings: {augment: {crop: [256, 320]}, supervised: {exponent: 0.7, gamma: 0.9}}

@@ -1,1 +1,1 @@
-"""Augmentation of pairs in NumPy: colour, copy-paste, camera motion, warps by a known flow."""
+"""Augmentation of batches on the run's device. The host draws the random numbers, and nothing is read back."""

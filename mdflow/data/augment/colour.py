@@ -1,55 +1,43 @@
-"""Photometric augmentation of a pair, in the loader's workers."""
+"""Colour jitter and gamma of a batch. At strength 1 the ranges are SMURF's (Stone et al., CVPR 2021)."""
 
-import os
-import random
-
-os.environ.setdefault("NO_ALBUMENTATIONS_UPDATE", "1")  # it asks the package index for updates on import
-
-import albumentations
 import numpy as np
+import torch
+from kornia.color import rgb_to_yuv
+from torch import Tensor
+
+from mdflow.config import AugmentConfig
+from mdflow.data.pool import uploaded
+
+JITTERED, CURVED = 0.8, 0.3  # the shares of the pairs with jitter, and with a gamma
+JITTER, HUE = 0.4, 0.159  # brightness, contrast and saturation change by up to this share, and hue by this of a turn
+GAMMAS = -0.3, 0.4  # the least and the most that is added to the exponent 1
+DARKEST = 1e-6  # of which the logarithm is taken
+_TO_YUV = rgb_to_yuv(torch.eye(3, dtype=torch.float64, device="cpu")[:, :, None])[:, :, 0].numpy()
 
 
-class Colour:
-    """Colour jitter and gamma drawn once for both frames (for a share of pairs per frame), blur and noise per frame.
+def draw_tones(count: int, config: AugmentConfig, rng: np.random.Generator) -> np.ndarray:
+    """For both frames of `count` pairs (count,2,3,5): the colour matrix, the share of the mean gray to add, and gamma.
 
-    strength 1 has SMURF's ranges (Stone et al., CVPR 2021): hue ±0.159, saturation and contrast 0.6–1.4,
-    brightness ±0.4.
+    The two frames of a pair have the same, but in the share `asymmetric` of the pairs.
     """
-
-    def __init__(self, strength: float, asymmetric: float) -> None:
-        self.asymmetric = asymmetric
-        amount = 0.4 * strength
-        self.tone = albumentations.Compose(
-            [
-                albumentations.ColorJitter(
-                    brightness=amount,
-                    contrast=amount,
-                    saturation=amount,
-                    hue=min(0.159 * strength, 0.5),
-                    p=0.8,
-                ),
-                albumentations.RandomGamma((100 - 30 * strength, 100 + 40 * strength), p=0.3),
-            ]
-        )
-        self.lens = albumentations.Compose(
-            [
-                albumentations.GaussianBlur(blur_limit=0, sigma_limit=(0.3, 0.3 + 1.2 * strength), p=0.2),
-                albumentations.GaussNoise(std_range=(0, 0.03 * strength), p=0.3),
-            ]
-        )
-
-    def __call__(self, image1: np.ndarray, image2: np.ndarray, seed: int) -> tuple[np.ndarray, np.ndarray]:
-        """The pair (H,W,3) uint8 as another camera might have seen it, reproducible by seed."""
-        shared = np.random.default_rng(seed).random() >= self.asymmetric
-        frames = []
-        for number, image in enumerate((image1, image2)):
-            _seed(self.tone, [seed, 0 if shared else number, 1])
-            _seed(self.lens, [seed, number, 2])
-            frames.append(self.lens(image=self.tone(image=image)["image"])["image"])
-        return frames[0], frames[1]
+    amounts = config.colour * rng.uniform(-1, 1, (4, count, 2)) * (rng.random((count, 2)) < JITTERED)
+    brightness, contrast, saturation = (1 + JITTER * amounts[:3]).clip(0)
+    turned = saturation * np.exp(2j * np.pi * HUE * amounts[3])
+    in_yuv = np.zeros((count, 2, 3, 3))
+    in_yuv[..., 0, 0], in_yuv[..., 1, 1], in_yuv[..., 2, 2] = 1, turned.real, turned.real
+    in_yuv[..., 2, 1], in_yuv[..., 1, 2] = turned.imag, -turned.imag
+    tones = np.empty((count, 2, 3, 5))
+    tones[..., :3] = (brightness * contrast)[..., None, None] * (np.linalg.inv(_TO_YUV) @ in_yuv @ _TO_YUV)
+    tones[..., 3] = (brightness * (1 - contrast))[..., None]
+    tones[..., 4] = (1 + config.colour * rng.uniform(*GAMMAS, (count, 2)) * (rng.random((count, 2)) < CURVED))[
+        ..., None
+    ]
+    return np.where(rng.random((count, 1, 1, 1)) < config.asymmetric, tones, tones[:, :1])
 
 
-def _seed(transforms: albumentations.Compose, seed: list[int]) -> None:
-    """Let the transforms draw from one stream; after set_random_seed each would draw the same numbers."""
-    rng = np.random.default_rng(seed)
-    transforms.set_random_state(rng, random.Random(int(rng.integers(2**63))))
+def toned(images: Tensor, tones: np.ndarray) -> Tensor:
+    """Images (B,3,H,W) in [0,1] with one frame's tones (B,3,5) of `draw_tones`."""
+    red, green, blue, gray, gamma = uploaded(tones, images.device)[..., None, None].unbind(2)
+    mixed = torch.addcmul(gray * images.mean((1, 2, 3), keepdim=True), red, images[:, :1])
+    mixed = mixed.addcmul_(green, images[:, 1:2]).addcmul_(blue, images[:, 2:]).clamp_(DARKEST, 1)
+    return mixed if (tones[..., 4] == 1).all() else mixed.log_().mul_(gamma).exp_()

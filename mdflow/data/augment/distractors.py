@@ -1,61 +1,80 @@
-"""What seems to move otherwise than it does, put into a labelled pair: wallpaper, shadows, a lens's dark corners."""
+"""What seems to move otherwise than it does, put into labelled pairs: wallpaper, shadows, a lens's dark corners.
 
-import cv2
+Each function changes a batch in place. Its "image1" and "image2" are in [0,1], and "flow12" is their flow.
+"""
+
 import numpy as np
+import torch
+import torch.nn.functional as F
+from torch import Tensor
 
-from mdflow.ops.arrays import pixel_grid
+from mdflow.data.augment.geometry import Size, transform
+from mdflow.data.batches import Batch
+from mdflow.data.pool import uploaded
+from mdflow.ops.geometry import coordinate_grid, sample
 
-
-def waves(size: tuple[int, ...], length: float, rng: np.random.Generator) -> np.ndarray:
-    """Noise (H,W) of about unit strength that changes within so many pixels."""
-    coarse = rng.standard_normal([int(side / length) + 2 for side in size], np.float32)
-    return cv2.resize(coarse, size[::-1], interpolation=cv2.INTER_CUBIC)
-
-
-def add_wall(images: list[np.ndarray], flow: np.ndarray, period: float, rng: np.random.Generator) -> None:
-    """Cover a side of two images (H,W,3) uint8 and their flow (H,W,2), in place, with a wall that moves as the rest.
-
-    Its pattern repeats about every `period` pixels and may be too faint to see.
-    """
-    height, width = flow.shape[:2]
-    places = pixel_grid((height, width))
-    starts = places[::24, ::24].reshape(-1, 2)
-    onwards, _ = cv2.estimateAffine2D(starts, starts + flow[::24, ::24].reshape(-1, 2), method=cv2.LMEDS)
-    if onwards is None:
-        return
-    cells = rng.normal(0, 1, (*rng.integers(2, 4, 2), 2)) @ rng.normal(0, 45 * rng.random() ** 2, (2, 3))
-    tiles = cv2.resize(np.tile(cells + rng.uniform(50, 200, 3), (3, 3, 1)), (48, 48), interpolation=cv2.INTER_CUBIC)
-    tile = cv2.convertScaleAbs(tiles[16:32, 16:32])
-    to_tile = cv2.getRotationMatrix2D((0, 0), rng.uniform(0, 90), 16 / period * np.exp(rng.normal(0, 0.4)))
-    normal = rng.normal([0, -1], 0.6)
-    normal /= np.hypot(*normal)
-    to_edge = np.array([[*normal, -normal @ (rng.uniform(0.3, 0.8, 2) * [width, height])]])
-    for image, to_second in zip(images, (np.vstack([onwards, [0, 0, 1]]), np.eye(3)), strict=True):
-        # OpenCV wraps one pixel at a time, which takes three times as long.
-        columns, rows = (one - 16 * np.floor(one / 16) for one in cv2.split(cv2.transform(places, to_tile @ to_second)))
-        wall = cv2.remap(np.tile(tile, (2, 2, 1)), columns, rows, cv2.INTER_LINEAR)
-        share = cv2.transform(places, to_edge @ to_second).clip(0, 1)
-        image[:] = cv2.blendLinear(wall, image, share, 1 - share)
-        if image is images[0]:
-            np.copyto(flow, cv2.transform(places, onwards) - places, where=share[..., None] > 0.5)
+KNOTS, FINER = 12, 4  # random values along a side of `draw_waves`, and the pixels between two of them
+PERIOD, FINEST_PERIOD = 3, 2.2  # pixels, of a wall's pattern
+FITTED = 12  # pixels between the vectors to which a wall's motion is fitted
 
 
-def shadowed(images: list[np.ndarray], way: np.ndarray, rng: np.random.Generator) -> list[np.ndarray]:
-    """Two images under soft shadows that move by `way` (x, y)."""
-    size = images[0].shape[:2]
-    shade = (waves(size, size[0] / rng.uniform(2, 6), rng) - 0.7) * rng.uniform(0.8, 5)
-    light = 1 - rng.uniform(0.15, 0.6) * shade.clip(0, 1)
-    later = cv2.warpAffine(light, np.column_stack([np.eye(2), way]), size[::-1], borderMode=cv2.BORDER_REPLICATE)
-    return [dimmed(images[0], light), dimmed(images[1], later)]
+def draw_waves(count: int, rng: np.random.Generator, device: torch.device) -> Tensor:
+    """Smooth noise of about unit strength, which `waves_at` reads."""
+    knots = uploaded(rng.standard_normal((count, 1, KNOTS, KNOTS)), device)
+    return F.interpolate(knots, scale_factor=FINER, mode="bicubic")
 
 
-def vignetted(images: list[np.ndarray], rng: np.random.Generator) -> list[np.ndarray]:
-    """Images that grow darker towards their corners, however the scene moves."""
-    down, right = (np.linspace(-1, 1, side, dtype=np.float32) + rng.normal(0, 0.15) for side in images[0].shape[:2])
-    light = 1 / (1 + rng.uniform(0.05, 0.5) * (right**2 + rng.uniform(0.3, 1) * down[:, None] ** 2))
-    return [dimmed(image, light) for image in images]
+def waves_at(waves: Tensor, points: Tensor, lengths: np.ndarray) -> Tensor:
+    """That noise (B,1,h,w) at points (B,2,h,w), stretched so that it changes within `lengths` (B,) pixels."""
+    return sample(waves, points * uploaded(FINER / lengths, waves.device).view(-1, 1, 1, 1), padding="reflection")
 
 
-def dimmed(image: np.ndarray, light: np.ndarray) -> np.ndarray:
-    """An image (H,W,3) uint8 times a map (H,W)."""
-    return cv2.multiply(image, cv2.merge([light] * 3), dtype=cv2.CV_8U)
+def grid_of(batch: Batch) -> tuple[Tensor, Size]:
+    """The pixels (1,2,h,w) of a batch's images, and their size."""
+    height, width = batch["image1"].shape[2:]
+    return coordinate_grid(height, width, batch["image1"].device), (height, width)
+
+
+def add_walls(batch: Batch, rng: np.random.Generator) -> None:
+    """Cover a side of each pair with a wall that moves as the rest does. Its fine pattern may be too faint to see."""
+    flow, (grid, (height, width)), count = batch["flow12"], grid_of(batch), len(batch["flow12"])
+    rows, columns = np.mgrid[:height:FITTED, :width:FITTED].reshape(2, -1)
+    fit = uploaded(np.linalg.pinv(np.c_[columns, rows, np.ones_like(rows)]), flow.device)
+    motion = transform((flow[:, :, None, ::FITTED, ::FITTED].flatten(3) * fit).sum(3), grid)
+    # The pattern is two plane waves at right angles.
+    numbers = 2 * np.pi / (PERIOD * rng.lognormal(0, 0.4, count)).clip(FINEST_PERIOD)
+    along = numbers[:, None] * np.exp(2j * np.pi * rng.random((count, 1))) * [1, 1j]
+    to_phases = uploaded(np.stack([along.real, along.imag, rng.uniform(0, 2 * np.pi, (count, 2))], 2), flow.device)
+    swings = rng.normal(0, 0.15, (count, 3, 2)) * rng.random((count, 1, 1)) ** 2
+    to_colours = uploaded(np.dstack([swings, rng.uniform(0.2, 0.8, (count, 3))]), flow.device)[..., None, None]
+    normal = rng.normal([0, -1], 0.6, (count, 2))
+    normal /= np.hypot(*normal.T)[:, None]
+    edge = np.c_[normal, -(normal * rng.uniform(0.3, 0.8, (count, 2)) * [width, height]).sum(1)]
+    for name, points in ("image2", grid), ("image1", grid + motion):
+        swing = transform(to_phases, points).sin_()
+        wall = to_colours[:, :, 0] * swing[:, :1] + to_colours[:, :, 1] * swing[:, 1:] + to_colours[:, :, 2]
+        share = transform(uploaded(edge[:, None], flow.device), points).clamp_(0, 1)
+        batch[name].lerp_(wall.clamp_(0, 1), share)
+    flow.lerp_(motion, share.round_())
+
+
+def add_shadows(batch: Batch, paces: np.ndarray, rng: np.random.Generator) -> None:
+    """Put soft shadows on each pair, which move by about half of `paces` (B,) pixels against its mean flow."""
+    flow, (grid, (height, _)), count = batch["flow12"], grid_of(batch), len(paces)
+    waves, lengths = draw_waves(count, rng, flow.device), height / rng.uniform(2, 6, count)
+    drawn = np.c_[rng.normal(0, paces[:, None] / 2, (count, 2)), rng.uniform([0.8, 0.15], [5, 0.6], (count, 2))]
+    way, sharpness, depth = uploaded(drawn, flow.device)[..., None, None].split([2, 1, 1], 1)
+    for name, points in ("image1", grid), ("image2", grid - way - flow.mean((2, 3), keepdim=True)):
+        shade = ((waves_at(waves, points, lengths) - 0.7) * sharpness).clamp_(0, 1)
+        batch[name].mul_(1 - depth * shade)
+
+
+def add_vignettes(batch: Batch, rng: np.random.Generator) -> None:
+    """Let each pair grow darker towards its corners, however the scene moves."""
+    count, _, height, width = batch["image1"].shape
+    down, right = (np.linspace(-1, 1, side) + rng.normal(0, 0.15, (count, 1)) for side in (height, width))
+    strength, device = rng.uniform(0.05, 0.5, (count, 1)), batch["image1"].device
+    rows = uploaded(1 + strength * rng.uniform(0.3, 1, (count, 1)) * down**2, device)
+    dimming = rows[:, None, :, None] + uploaded(strength * right**2, device)[:, None, None]
+    for name in "image1", "image2":
+        batch[name].div_(dimming)

@@ -3,7 +3,6 @@
 import cv2
 import numpy as np
 
-from mdflow.data.augment.copy_paste import pasted_over
 from mdflow.data.sample import Sample
 from mdflow.synthetic.motion import placed, turned
 from mdflow.synthetic.scenery import draw_outline, random_direction
@@ -56,5 +55,6 @@ def paste(
     colours = cv2.warpAffine(thing[..., :3], place, size, flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
     alpha = cv2.GaussianBlur(cv2.warpAffine(thing[..., 3], place, size), (3, 3), 0.5)
     noisy = (colours + rng.normal(0, noise, colours.shape)).clip(0, 255).round().astype(np.uint8)
-    image[part] = pasted_over(image[part], noisy, alpha)
+    share = alpha.clip(0, 1)
+    image[part] = cv2.blendLinear(noisy, image[part], share, 1 - share)
     return part, alpha

@@ -15,7 +15,7 @@ from mdflow.data.decoding.levels import say_once
 from mdflow.data.decoding.stacks import Stack, stacks_among
 from mdflow.data.decoding.video import Video
 from mdflow.data.parts import locate, stretches
-from mdflow.data.sample import Sample
+from mdflow.data.sample import Dataset, Sample, inner_datasets
 from mdflow.data.sequences.beside import is_beside
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
@@ -177,3 +177,11 @@ def videos_in(folder: Path) -> list[Path]:
     found = [path for path in files if is_film(path)] + stacks_among(files)
     previews = bool(found) and all(is_beside(path.stem) for path in found) and len(list_images(folder)) > 1
     return [] if previews else sorted(found, key=natural)
+
+
+def keep_one_file_open(dataset: Dataset) -> None:
+    """Let the videos of a dataset close a file when they open the next: a decoder of 4K keeps a third of a gigabyte."""
+    if isinstance(dataset, Videos):
+        dataset.most_open = 1
+    for inner in inner_datasets(dataset):
+        keep_one_file_open(inner)

@@ -2,7 +2,7 @@
 
 import threading
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import nullcontext
+from copy import deepcopy
 from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import islice
@@ -10,7 +10,6 @@ from typing import NamedTuple
 
 import numpy as np
 
-from mdflow.data.for_threads import for_thread
 from mdflow.data.frame_sizes import clips_by_name
 from mdflow.data.sample import Dataset, spread_order
 from mdflow.data.split import ForTraining
@@ -135,7 +134,8 @@ class Survey:
     """
 
     def __init__(self, video: Dataset, network: RoadNetwork, forced: bool = False) -> None:
-        self.video, self.network, self.forced = ForTraining.whole(for_thread(video, nullcontext())), network, forced
+        self.video = ForTraining.whole(deepcopy(video))  # with decoders of its own
+        self.network, self.forced = network, forced
         self.seen: dict[int, Seen | None] = {}
         self.mountings: dict[str, Mounting | None] = {}
         self.lock = threading.Lock()

@@ -5,7 +5,7 @@ import re
 from pathlib import Path
 
 from mdflow.system.ownership import Layout, OutputFolder
-from mdflow.training.runs.resuming import FINGERPRINTS
+from mdflow.training.runs.resuming import FINGERPRINTS, LABELS
 
 DIGEST = 32  # bytes of the SHA-256 that a checkpoint begins with
 EVENTS_SUFFIX = ".mdflow"  # tells a run's TensorBoard files from those of other programs
@@ -48,6 +48,7 @@ def take_over(output: OutputFolder) -> None:
 
     That is its settings, logs and checkpoints, which may have been mended or damaged. If the record proves no
     checkpoint, as in a copy or in a run of an earlier release, it is the rest of its state too. It is never a result.
+    The pseudo-labels that runs up to release 0.8.0 kept on disk are removed.
     """
     run = output.path
     checkpoints = files_named(run, _LAST)
@@ -61,11 +62,12 @@ def take_over(output: OutputFolder) -> None:
         return
     if not (is_proven or any(is_whole(one.read_bytes()) for one in checkpoints if one.is_file())):
         return
-    for folder in [] if is_proven else filter(Path.is_dir, run.glob("label_cache/round*")):
+    for folder in filter(Path.is_dir, run.glob(f"{LABELS}/round*")):  # today's pseudo-labels lie in memory
         with OutputFolder(folder, RUN) as cache:
-            for file in folder.iterdir():
+            for file in [] if is_proven else folder.iterdir():
                 if re.fullmatch(r"\d+\.(pair|head)", file.name):
                     cache.enter(file)
+            cache.remove(cache.files())
     files = [] if is_proven else files_named(run, f"{STATE}|{PICTURES}")
     files += [*run.glob(f"events.out.tfevents.*{EVENTS_SUFFIX}"), *checkpoints, *(run / name for name in LOGS)]
     for file in filter(Path.is_file, files):

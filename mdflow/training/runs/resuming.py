@@ -1,4 +1,4 @@
-"""What may differ when a run is resumed: its machine, label cache and paths, a greater length, smaller batches."""
+"""What may differ when a run is resumed: its machine, pool and paths, a greater length, smaller batches."""
 
 import hashlib
 import json
@@ -17,8 +17,8 @@ from mdflow.system.storage import write_whole
 CLOCK, FINGERPRINTS = "checkpoints/clock.json", ".fingerprints.json"
 PLAN, DIVISION, LABELS = "plan.yaml", "checkpoints/start_held_out.npz", "label_cache"
 PLAN_COPY = "checkpoints/start_plan.yaml"  # stands in for a plan.yaml that was damaged and removed
-MACHINE = ("out", "device", "data.workers", "checkpoint_every")
-CACHE = "pairs", "renew"  # of a distillation
+MACHINE = ("out", "device", "data.workers", "data.reuse", "checkpoint_every")
+POOL = "pairs", "renew"  # of a distillation
 MEMORY = "batch_size", "augment.crop"  # may be lowered, for a GPU whose memory has run out
 STEPS = ("steps", "student_steps", "teacher_steps")
 PATHS = ("sources", "held_out", "textures", "init", "label_folder")  # how the keys of such settings end
@@ -38,7 +38,7 @@ def may_change(key: str, before: dict[str, Any], now: dict[str, Any], run: Path)
         found = fingerprints(new, run)
         # Of an older run whose files are gone, nothing is known.
         return len(known) == len(found) and all(one in (other, None) for one, other in zip(known, found, strict=True))
-    return key in (*MACHINE, "recipe", "check_labels", "judge") or (key in CACHE and "renew" in now)
+    return key in (*MACHINE, "recipe", "check_labels", "judge") or (key in POOL and "renew" in now)
 
 
 def note_changes(before: dict[str, Any], now: dict[str, Any], run: Path) -> None:

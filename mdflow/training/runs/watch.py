@@ -2,7 +2,9 @@
 
 import logging
 
+import torch
 from safetensors.torch import save
+from torch import Tensor
 
 from mdflow.data.batches import Batch
 from mdflow.errors import InputError
@@ -33,44 +35,47 @@ log = logging.getLogger(__name__)
 class Watch:
     """Looks at the steps and examinations of one stage, tells of trouble, and ends a run that cannot recover."""
 
-    def __init__(self, folder: RunFolder, stage: str, steps: int) -> None:
-        self.folder, self.stage, self.steps = folder, stage, steps
+    def __init__(self, folder: RunFolder, stage: str, steps: int, average: FlowNetwork) -> None:
+        self.folder, self.stage, self.steps, self.average = folder, stage, steps, average
         self.bad_row = self.kept = 0
         self.said: set[str] = set()
+        self.unread: dict[int, Tensor] = {}
+        self.batch: Batch = {}
 
-    def step(self, number: int, good: bool, batch: Batch, average: FlowNetwork) -> None:
-        """Count a step whose loss or gradient was not finite and keep its batch.
+    def step(self, number: int, good: Tensor, batch: Batch) -> None:
+        """Note whether a step's loss and gradient were finite. A GPU's answers wait for the next `look`."""
+        self.unread[number], self.batch = good, batch
+        if good.is_cpu:
+            self.look()
+
+    def look(self) -> None:
+        """Count the steps whose loss or gradient was not finite, and keep the batch if the last step is one of them.
 
         Raises InputError after LARGEST_BAD_ROW of them in a row, once the averaged weights, which no bad step has
         changed, are saved.
         """
-        if good:
-            self.bad_row = 0
-            return
-        self.bad_row += 1
-        if self.kept < KEPT_BATCHES:
-            self.kept += 1
-            self.keep(number, batch)
-        if self.bad_row < LARGEST_BAD_ROW:
-            return
-        path = self.folder.save_network(f"checkpoints/good_{self.stage}", average)
-        raise InputError(
-            f"The loss was not finite for {self.bad_row} steps in a row; the last good weights are in '{path}'. "
-            "Start from them (--init) with a smaller optimiser.learning_rate."
-        )
+        unread, self.unread = self.unread, {}
+        for number, good in zip(unread, torch.stack([*unread.values()]).tolist() if unread else (), strict=True):
+            self.bad_row = 0 if good else self.bad_row + 1
+            if not good and self.kept < KEPT_BATCHES:
+                self.keep(number, self.batch if number == max(unread) else None)
+            if self.bad_row >= LARGEST_BAD_ROW:
+                path = self.folder.save_network(f"checkpoints/good_{self.stage}", self.average)
+                raise InputError(
+                    f"The loss was not finite for {self.bad_row} steps in a row; the last good weights are in "
+                    f"'{path}'. Start from them (--init) with a smaller optimiser.learning_rate."
+                )
 
-    def keep(self, number: int, batch: Batch) -> None:
-        """Save a batch for study in bad_batches/, each rank its share, and say so."""
-        path = self.folder.path / "bad_batches" / f"{self.stage}_{number:07d}_{ranks.number()}.safetensors"
-        with writing(path):
-            path.parent.mkdir(parents=True, exist_ok=True)
-        write_whole(path, save({name: value.cpu().contiguous().clone() for name, value in batch.items()}))
-        log.warning(
-            "skipped step %d of %s: loss or gradient is not finite; its batch is saved in '%s'",
-            number,
-            self.stage,
-            path,
-        )
+    def keep(self, number: int, batch: Batch | None) -> None:
+        """Say that a step was skipped, and save its batch for study in bad_batches/, each rank its share."""
+        path, saved = self.folder.path / "bad_batches" / f"{self.stage}_{number:07d}_{ranks.number()}.safetensors", ""
+        if batch is not None:
+            self.kept, saved = self.kept + 1, f"; its batch is saved in '{path}'"
+            with writing(path):
+                path.parent.mkdir(parents=True, exist_ok=True)
+            write_whole(path, save({name: value.cpu().contiguous().clone() for name, value in batch.items()}))
+        if saved or self.bad_row == 1:
+            log.warning("skipped step %d of %s: loss or gradient is not finite%s", number, self.stage, saved)
 
     def examined(self, finished: int, figures: dict[str, float], photometric: bool = True) -> None:
         """Say once that a network has collapsed, and again only if it had recovered in between.

@@ -4,14 +4,17 @@ import cv2
 import numpy as np
 import pytest
 import torch
+from augmenting import CPU, as_sample, view_of
 
 from mdflow.commands import main
 from mdflow.config import AugmentConfig, SuperviseConfig
-from mdflow.data.augment import copy_paste as collages
-from mdflow.data.augment.distractors import add_wall
-from mdflow.data.sample import Sample
+from mdflow.data.augment.copy_paste import paste_things
+from mdflow.data.augment.distractors import add_shadows, add_vignettes, add_walls
+from mdflow.data.augment.samples import change_some
+from mdflow.data.batches import planes
+from mdflow.data.sample import PairList, Sample
 from mdflow.ops.directions import warp
-from scripts.make_weights.scenes.occluders import cluttered, encoded
+from mdflow.training.supervise import collage_batches
 from teachers import load
 
 TEXTURE = cv2.resize(np.random.default_rng(0).integers(0, 256, (28, 38, 3), np.uint8), (304, 224))
@@ -26,44 +29,48 @@ def fits_best(one, two, flow, where):
     return misfits[0] < min(misfits[1:])
 
 
+def batch_of(count):
+    """Copies of the pair, without a known label."""
+    maps = {"image1": planes(PAIR.image1) / 255, "image2": planes(PAIR.image2) / 255, "flow12": planes(PAIR.flow12)}
+    maps |= {name: torch.zeros(1, 224, 304, device=CPU) for name in ("valid1", "weight")}
+    return {name: one.repeat(count, 1, 1, 1) for name, one in maps.items()}
+
+
 @seeds
 def test_a_collage(seed):
-    made = collages.Collages([PAIR], (96, 128), 0)[seed]
-    one, two, flow, known = (value.permute(1, 2, 0).numpy() for value in made.values())
-    assert fits_best(one, two, flow, known[..., 0])
+    made = view_of(PAIR, (96, 128), np.random.default_rng(seed))
+    assert fits_best(made.image1, made.image2, made.flow12, made.valid1)
 
 
-@seeds
-def test_a_thing_in_it(seed):
-    images, flow = [np.zeros_like(TEXTURE) for _ in range(2)], PAIR.flow12.copy()
-    known = np.zeros((224, 304), np.uint8)
-    collages.Collages([PAIR], (112, 152), 0).paste(images, flow, known, TEXTURE, 3, np.random.default_rng(seed))
-    assert fits_best(*images, flow, known > 0)
+def test_a_thing_in_each_pair():
+    paste_things(batch := batch_of(4), np.full(4, 3), np.random.default_rng(0))
+    assert torch.equal(batch["weight"], batch["valid1"]) and batch["valid1"].unique().tolist() == [0, 1]
+    for made in (as_sample(batch, place) for place in range(4)):
+        light = np.median((warp(made.image2, made.flow12) + 1e-3)[made.valid1] / (made.image1 + 1e-3)[made.valid1])
+        assert fits_best(made.image1, made.image2 / light, made.flow12, made.valid1)  # its light changes as it turns
+        assert (made.flow12[~made.valid1] == (5, 0)).all() and not (made.flow12[made.valid1] == (5, 0)).all()
 
 
-@seeds
-def test_a_wall(seed):
-    images, flow = [PAIR.image1.copy(), PAIR.image2.copy()], PAIR.flow12.copy()
-    add_wall(images, flow, 12, np.random.default_rng(seed))
-    assert fits_best(*images, flow, (images[0] != TEXTURE).any(2))
+def test_a_wall_in_each_pair(monkeypatch):
+    monkeypatch.setattr("mdflow.data.augment.distractors.PERIOD", 12)
+    add_walls(batch := batch_of(4), np.random.default_rng(0))
+    for made in (as_sample(batch, place) for place in range(4)):
+        assert fits_best(made.image1, made.image2, made.flow12, (np.abs(made.image1 - TEXTURE) > 0.1).any(2))
 
 
-@seeds
-def test_clutter(seed):
-    pair = PAIR.image1, PAIR.image2, PAIR.flow12.transpose(2, 0, 1), np.zeros((224, 304), bool)
-    one, two, flow, known = cluttered(pair, [TEXTURE], np.random.default_rng(seed))
-    assert fits_best(one, two, flow.transpose(1, 2, 0), known)
-
-
-def test_encoded_frames_keep_their_order_and_lose_more_where_coarser():
-    images = np.array([PAIR.image1, PAIR.image2])
-    fine, coarse = (np.abs(np.array(encoded(tuple(images), level), int) - images).mean() for level in (18, 32))
-    assert 0 < fine < coarse < 12
+@pytest.mark.parametrize("add", [lambda some, rng: add_shadows(some, np.full(2, 8), rng), add_vignettes])
+def test_shadows_and_vignettes_darken_only_the_chosen_pairs_and_leave_their_flow(add):
+    batch, before = batch_of(3), batch_of(3)
+    change_some(batch, np.array([True, False, True]), lambda some, _: add(some, np.random.default_rng(0)))
+    for name in "image1", "image2":
+        darker = (before[name] - batch[name]).flatten(1)
+        assert darker.min() >= 0 and (darker.amax(1) > 0.02).tolist() == [True, False, True]
+    assert torch.equal(batch["flow12"], before["flow12"])
 
 
 def test_a_resumed_stream_goes_on_where_it_was():
-    config = SuperviseConfig(batch_size=2, augment=AugmentConfig(crop=(32, 48)))
-    whole, resumed = (collages.collage_batches([PAIR], config, start) for start in (0, 1))
+    config = SuperviseConfig(batch_size=2, augment=AugmentConfig(crop=(32, 48)), data={"workers": 0})
+    whole, resumed = (collage_batches(PairList([PAIR]), config, start) for start in (0, 1))
     first, second, again = (next(stream)["flow12"] for stream in (whole, whole, resumed))
     assert torch.equal(second, again) and not torch.equal(first, second)
 

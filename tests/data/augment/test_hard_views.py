@@ -3,10 +3,12 @@ from dataclasses import replace
 import cv2
 import numpy as np
 import pytest
+from augmenting import CPU, as_sample, only_geometry, view_of
 
-from mdflow.data.augment import copy_paste, hard_views
-from mdflow.data.augment.hard_views import HardViews
+from mdflow.config import AugmentConfig
+from mdflow.data.augment import samples
 from mdflow.data.sample import Sample
+from mdflow.labels.entries import directions_of
 
 SIZE = 48, 64
 
@@ -19,12 +21,16 @@ def pair():
     return Sample("pair", texture[:, 6:], texture[:, :-6], flow, flow21=-flow)
 
 
-@pytest.fixture
+@pytest.fixture(autouse=True)
 def bare(monkeypatch):
-    """Nothing is put in front of the views, and they keep their colours."""
-    for name in ("WALLED", "SHADOWED", "VIGNETTED", "THINGS"):
-        monkeypatch.setattr(copy_paste, name, 0)
-    monkeypatch.setattr(HardViews, "_recoloured", lambda _, images, rng: map(copy_paste.halved, images))
+    only_geometry(monkeypatch)
+
+
+def views(pairs, count):
+    """One batch, as samples."""
+    pooled = [one for pair in pairs for one in directions_of(pair, CPU)]
+    batch = samples.hard_views((pooled * count)[:count], AugmentConfig(crop=SIZE, colour=0), np.random.default_rng(0))
+    return [as_sample(batch, place) for place in range(count)]
 
 
 def misfit(sample, flow):
@@ -34,22 +40,22 @@ def misfit(sample, flow):
     return np.median(cv2.absdiff(back, sample.image1)[inside])
 
 
-def test_the_label_leads_to_the_same_colour_whatever_motion_is_added(pair, bare):
-    samples = [HardViews([pair], SIZE, 0).sample(number) for number in range(30)]
-    assert max(misfit(one, one.flow12) for one in samples) <= 2
-    assert np.median([misfit(one, one.flow12 + 1) for one in samples]) > 4
+def test_the_label_leads_to_the_same_colour_whatever_motion_is_added_and_whatever_the_frames_sizes(pair):
+    upright = Sample("upright", pair.image1[:, :100], pair.image2[:, :100], pair.flow12[:, :100])
+    made = views([pair, upright], 30)
+    assert max(misfit(one, one.flow12) for one in made) <= 2
+    assert np.median([misfit(one, one.flow12 + 1) for one in made]) > 4
 
 
-def test_motion_from_a_part_of_a_pixel_to_a_tenth_of_the_view_is_added_to_a_still_pair(pair, bare):
+def test_motion_from_a_part_of_a_pixel_to_a_tenth_of_the_view_is_added_to_a_still_pair(pair):
     still = Sample("still", pair.image1, pair.image1, 0 * pair.flow12)
-    speeds = [np.linalg.norm(HardViews([still], SIZE, 0).sample(n).flow12, axis=2).mean() for n in range(60)]
+    speeds = [np.linalg.norm(one.flow12, axis=2).mean() for one in views([still], 60)]
     assert min(speeds) < 0.5 and max(speeds) > 0.08 * SIZE[1]
 
 
-def test_masked_labels_stay_masked_unless_one_frame_is_shown_twice(pair, bare, monkeypatch):
-    nothing = np.zeros(pair.flow12.shape[:2], bool)
-    views = HardViews([replace(pair, valid1=nothing, valid2=nothing)], SIZE, 0)
-    monkeypatch.setattr(hard_views, "EXACT", 0)
-    assert not any(views.sample(number).valid1.any() for number in range(5))
-    monkeypatch.setattr(hard_views, "EXACT", 1)
-    assert all(views.sample(number).valid1.mean() > 0.7 for number in range(5))
+def test_masked_labels_stay_masked_unless_one_frame_is_shown_twice(pair, monkeypatch):
+    pair, rng = replace(pair, valid1=np.zeros(pair.flow12.shape[:2], bool)), np.random.default_rng(0)
+    monkeypatch.setattr(samples, "EXACT", 0)
+    assert not any(view_of(pair, SIZE, rng).valid1.any() for _ in range(5))
+    monkeypatch.setattr(samples, "EXACT", 1)
+    assert all(view_of(pair, SIZE, rng).valid1.mean() > 0.7 for _ in range(5))

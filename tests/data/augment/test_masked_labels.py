@@ -4,23 +4,20 @@ Red and green tell where in frame 1 a point lies, so the augmented frames say wh
 """
 
 from dataclasses import replace
+from functools import partial
 
 import cv2
 import numpy as np
 import pytest
 import torch
+from augmenting import as_sample, crop_of, only_geometry, view_of
 
 from mdflow.config import AugmentConfig
-from mdflow.data.augment import copy_paste, hard_views
-from mdflow.data.augment.hard_views import HardViews
-from mdflow.data.augment.plain_crops import enlarged_crop, plain_crop
+from mdflow.data.augment import samples
+from mdflow.data.augment.geometry import draw_geometry
 from mdflow.data.batches import cut, label_planes, planes
 from mdflow.data.sample import Sample
-from mdflow.labels.samples import LabelSamples
 from mdflow.ops.arrays import pixel_grid
-from mdflow.training.augment import draw_geometry
-from scripts.make_weights.scenes.additions import with_bends
-from scripts.make_weights.students.camera_motion import filmed
 
 FRAME, SIZE = (96, 120), (64, 80)
 LEVELS = 2  # of red and green for each pixel
@@ -28,11 +25,9 @@ ONWARDS = np.array([[0.9, 0.08, 6], [-0.07, 1.1, -3]])
 
 
 @pytest.fixture(autouse=True)
-def only_geometry(monkeypatch):
-    for name in ("WALLED", "SHADOWED", "VIGNETTED", "THINGS"):
-        monkeypatch.setattr(copy_paste, name, 0)
-    monkeypatch.setattr(hard_views, "EXACT", 0)
-    monkeypatch.setattr(copy_paste, "recoloured", lambda images, _: map(copy_paste.halved, images))
+def bare(monkeypatch):
+    only_geometry(monkeypatch)
+    monkeypatch.setattr(samples, "EXACT", 0)
 
 
 def painted(places):
@@ -48,35 +43,23 @@ def ragged_pair(rng, unknown):
     return Sample("", painted(places), painted(cv2.transform(places, cv2.invertAffineTransform(ONWARDS))), flow, valid)
 
 
-def as_sample(batch):
-    one, two, flow, valid = (batch[name].permute(1, 2, 0).numpy() for name in ("image1", "image2", "flow12", "valid1"))
-    return Sample("", one, two, flow, valid[..., 0] > 0)
-
-
 def by_geometry(pair, rng):
     torch.manual_seed(int(rng.integers(99)))
     config = AugmentConfig(crop=SIZE, rotation=10, relative=3, flip_vertical=0.5)
     drawn = draw_geometry(1, FRAME, config, torch.device("cpu"))
-    parts = label_planes(pair) | {"image1": planes(pair.image1), "image2": planes(pair.image2)}
+    parts = label_planes(pair) | {"image1": planes(pair.image1) / 255, "image2": planes(pair.image2) / 255}
     moves = {"image1": drawn.image1, "image2": drawn.image2, "flow12": drawn.flow12, "valid1": drawn.mask1}
-    return as_sample({name: move(parts[name][None].float())[0] for name, move in moves.items()})
-
-
-def by_bends(pair, rng):
-    one, two, flow, known = with_bends((pair.image1, pair.image2, pair.flow12.transpose(2, 0, 1), pair.known1), rng)
-    return Sample("", one, two, flow.transpose(1, 2, 0), known)
+    return as_sample({name: move(parts[name][None].float()) for name, move in moves.items()})
 
 
 AUGMENTATIONS = {
-    "hard views": lambda pair, rng: HardViews([pair], SIZE, 0, colour=0).sample(int(rng.integers(99))),
-    "collages": lambda pair, rng: as_sample(copy_paste.Collages([pair], SIZE, 0)[int(rng.integers(99))]),
-    "plain crop": lambda pair, rng: as_sample(plain_crop(pair, SIZE, rng)),
-    "enlarged crop": lambda pair, rng: as_sample(enlarged_crop(pair, (128, 160), rng)),
+    "hard views": lambda pair, rng: view_of(pair, SIZE, rng),
+    "plain crop": lambda pair, rng: crop_of(pair, SIZE, rng),
+    "enlarged crop": lambda pair, rng: crop_of(pair, (128, 160), rng, shrink=0.5),
+    "halved crop": lambda pair, rng: crop_of(pair, (44, 56), rng, shrink=2),
     "shrunk": lambda pair, rng: cut(pair, (70, 80), True, rng),
     "grown": lambda pair, rng: cut(pair, (130, 150), False, rng),
-    "camera": filmed,
     "geometry": by_geometry,
-    "bends": by_bends,
 }
 
 
@@ -119,11 +102,12 @@ def test_sparse_labels_come_out_as_dense_ones_do(kind, unknown):
     assert np.abs(made.flow12 - whole.flow12)[made.valid1].max() < 0.05
 
 
-@pytest.mark.parametrize(("plain", "enlarged"), [(False, 0), (True, 0), (True, 1)])
+@pytest.mark.parametrize("make", [view_of, crop_of, partial(crop_of, shrink=0.5)])
 @pytest.mark.parametrize(("horizontal", "vertical"), [(0, 0), (1, 0), (0, 1)])
-def test_samples_are_flipped_as_the_settings_say(plain, enlarged, horizontal, vertical):
-    config = AugmentConfig(crop=SIZE, colour=0, flip_horizontal=horizontal, flip_vertical=vertical)
-    samples = LabelSamples([ragged_pair(np.random.default_rng(0), 0)], config, 0, enlarged)
-    for number in range(25):
-        red, green, _ = samples[number, 0, plain]["image1"].float()
-        assert (red.diff(dim=1).mean() < 0, green.diff(dim=0).mean() < 0) == (horizontal, vertical)
+def test_samples_are_flipped_as_the_settings_say(make, horizontal, vertical):
+    pair = ragged_pair(rng := np.random.default_rng(0), 0)
+    for _ in range(25):
+        red, green, _ = make(pair, SIZE, rng, flip_horizontal=horizontal, flip_vertical=vertical).image1.transpose(
+            2, 0, 1
+        )
+        assert (np.diff(red, axis=1).mean() < 0, np.diff(green, axis=0).mean() < 0) == (horizontal, vertical)

@@ -15,8 +15,8 @@ import pytest
 from mdflow.commands import main
 from mdflow.commands.shard import SHARDS
 from mdflow.data import open_dataset
-from mdflow.data.batches import Positions
 from mdflow.data.io import write_image
+from mdflow.data.loader import Positions
 from mdflow.data.packing.ranges import read_range, whole
 from mdflow.data.packing.shards import Shards, index_of, make_index, split_name, write_shards
 from mdflow.data.sample import Sample

@@ -6,7 +6,6 @@ from pathlib import Path
 import cv2
 import numpy as np
 import pytest
-import torch
 
 import mdflow
 from mdflow.config import DistillConfig
@@ -38,7 +37,7 @@ def completed_pair(survey, image1, image2, name="drive/000000"):
     """The pair with the preset's flow, after the stages before the mask."""
     way = partial(both_ways, behind_ladderflow("balanced"))  # as a labeller: its road stands
     flow12, flow21 = way(image1, image2)
-    *stages, _ = stages_of(DistillConfig(complete_labels=True), "travels", survey, torch.device("cpu"))
+    stages = stages_of(DistillConfig(complete_labels=True), "travels", survey)
     return through(stages, LabelledPair.of(Sample(name, image1, image2, flow12, flow21=flow21), both_ways=way))
 
 
@@ -61,7 +60,7 @@ def test_the_ground_gets_its_flow_and_nothing_else_is_spoilt(survey, truths):
 
 def test_the_defaults_rough_road_does_not_replace_the_planes(survey, truths):
     config, errors = DistillConfig(complete_labels=True, refiner=True, reference_flow=True), []
-    *stages, _ = stages_of(config, "travels", survey, torch.device("cpu"))
+    stages = stages_of(config, "travels", survey)
     for pair in truths:
         flow12, flow21 = both_ways(behind_ladderflow("balanced"), pair.image1, pair.image2)
         estimated = LabelledPair.of(Sample("drive/000000", pair.image1, pair.image2, flow12, flow21=flow21))
@@ -77,7 +76,7 @@ def test_a_ground_whose_focus_the_frames_do_not_confirm_keeps_the_defaults_flow(
     estimated = LabelledPair.of(Sample("drive/000000", pair.image1, pair.image2, flow12, flow21=flow21))
     guessed = Survey(survey.video.video, survey.network)
     guessed.mountings["drive"] = survey(estimated)._replace(has_plane=False)
-    *stages, _ = stages_of(config, "travels", guessed, torch.device("cpu"))
+    stages = stages_of(config, "travels", guessed)
     labels, lane = through(stages, estimated).labels[FORWARD], np.s_[250:290, 280:360]
     assert Origin.GROUND not in labels.origin and labels.added()[lane].all()
     assert np.array_equal(labels.flow[lane], mdflow.Predictor()(pair.image1, pair.image2)[lane])

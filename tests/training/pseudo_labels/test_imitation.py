@@ -1,13 +1,13 @@
 import pytest
 import torch
 import torch.nn.functional as F
+from augmenting import with_draws
 from pictures import constant_flow, texture
 from toy import Translation
 
 from mdflow.config import AugmentConfig, SupervisedConfig
 from mdflow.ops.geometry import inside_frame, warp
 from mdflow.training.pseudo_labels import imitation
-from mdflow.training.pseudo_labels.imitation import imitation_loss
 
 SIZE = (48, 64)
 STILL = {"flip_horizontal": 0, "flip_vertical": 0, "zoom": (0, 0), "stretch": 0, "rotation": 0, "eraser": 0}
@@ -24,6 +24,11 @@ def labels(dx: float, dy: float):
 
 def masks(value: float = 1):
     return tuple(torch.full((2, 1, *SIZE), value) for _ in range(2))
+
+
+def imitation_loss(network, images, flows, weights, augment, config):
+    drawn = with_draws({"image1": images[0]}, augment, window=False)
+    return imitation.imitation_loss(network, images, flows, weights, drawn, augment, config)
 
 
 def loss(network, flows, weights, **changes):

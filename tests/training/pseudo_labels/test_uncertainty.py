@@ -2,6 +2,7 @@ import math
 
 import pytest
 import torch
+from augmenting import drawing
 from pictures import constant_flow, texture
 from torch import Tensor
 from toy import Translation
@@ -126,7 +127,7 @@ def test_labels_of_an_unsure_student_count_less():
     image1, image2 = (torch.cat([image, image]) for image in pair())
     batch = {"image1": image1, "image2": image2, "coloured1": image1, "coloured2": image2}
     half = HalfSure(3, 0)
-    supervised = teach_teacher(half, Translation(0, 0), config, batch, 0.5)["supervised"]
+    supervised = drawing(teach_teacher)(half, Translation(0, 0), config, batch, 0.5)["supervised"]
     assert float(supervised.detach()) == pytest.approx(3, rel=1e-3)  # only the half that it is sure of, 3 px off
 
 

@@ -3,6 +3,7 @@ import math
 
 import pytest
 import torch
+from pretended_gpu import pretended_gpus
 from safetensors.torch import load_file
 from toy import Translation
 
@@ -17,14 +18,14 @@ FINE = {"speed": 3.0, "motion": 3.1, "visible": 90.0}
 
 
 def watch(tmp_path, steps: int = 100) -> Watch:
-    return Watch(open_run(settings(tmp_path)), "stage", steps)
+    return Watch(open_run(settings(tmp_path)), "stage", steps, Translation())
 
 
 def test_a_bad_batch_is_kept_for_study(tmp_path, caplog):
     one = watch(tmp_path)
     batch = {"image1": torch.rand(1, 3, 4, 4), "valid1": torch.tensor([True])}
     for number in range(KEPT_BATCHES + 2):
-        one.step(number, False, batch, Translation())
+        one.step(number, torch.tensor(False), batch)
     files = sorted((tmp_path / "run" / "bad_batches").iterdir())
     assert len(files) == KEPT_BATCHES
     assert files[0].name == "stage_0000000_0.safetensors"
@@ -49,10 +50,21 @@ def test_a_row_of_bad_steps_ends_the_run_with_the_last_good_weights(tmp_path):
 def test_good_steps_break_the_row(tmp_path):
     one = watch(tmp_path)
     for number in range(3 * LARGEST_BAD_ROW):
-        one.step(number, number % LARGEST_BAD_ROW == 0, {}, Translation())
+        one.step(number, torch.tensor(number % LARGEST_BAD_ROW == 0), {})
     assert not (tmp_path / "run" / "checkpoints" / "good_stage.safetensors").exists()
     with pytest.raises(InputError, match=f"{LARGEST_BAD_ROW} steps in a row"):  # counted from the last good step
-        one.step(3 * LARGEST_BAD_ROW, False, {}, Translation())
+        one.step(3 * LARGEST_BAD_ROW, torch.tensor(False), {})
+
+
+def test_a_gpus_steps_are_read_together_and_only_the_last_batch_is_kept(tmp_path, caplog):
+    one = watch(tmp_path)
+    with pretended_gpus() as gpus:
+        for number, good in enumerate([True, False, True, False]):
+            one.step(number, torch.full((), good, device="cuda"), {"number": torch.tensor([number])})
+        assert not gpus.reads and not caplog.records
+        one.look()
+    assert gpus.reads == ["tolist"] and "skipped step 1 of" in caplog.text and "skipped step 3 of" in caplog.text
+    assert [load_file(file)["number"] for file in (tmp_path / "run" / "bad_batches").iterdir()] == [3]
 
 
 @pytest.mark.parametrize(

@@ -5,8 +5,9 @@ from pictures import constant_flow, texture
 from torch.utils.flop_counter import FlopCounterMode
 
 from mdflow.config import AugmentConfig
+from mdflow.data.augment import geometry as augment
+from mdflow.data.augment.geometry import Geometry, cropped, draw_boxes, draw_geometry, transform, with_window
 from mdflow.ops.geometry import warp
-from mdflow.training.augment import draw_geometry, draw_window, erase, transform
 
 FRAME, CROP, CPU = (72, 96), (48, 64), torch.device("cpu")
 PLAIN = {
@@ -62,6 +63,14 @@ def draw(config: AugmentConfig, seed: int = 0, count: int = 4):
     return draw_geometry(count, FRAME, config, CPU)
 
 
+def backwards(geometry):
+    return Geometry(geometry.to_source2, geometry.to_source1, geometry.crop)
+
+
+def erase(image, config):
+    return augment.erase(image, draw_boxes(len(image), image.shape[2:], config, CPU))
+
+
 def border_is_known(mask: torch.Tensor, flow: torch.Tensor) -> torch.Tensor:
     """Where the crop shows the frame, and the flow ends inside the crop."""
     seen2 = warp(torch.ones_like(mask), flow) > 0.999
@@ -88,7 +97,7 @@ def test_warping_the_augmented_frame_2_gives_the_augmented_frame_1(kind, seed):
 
 def sample_mask2(geometry) -> torch.Tensor:
     """Where the augmented frame 2 shows something of the frame."""
-    return geometry.backwards().mask1(torch.ones(4, 1, *FRAME))
+    return backwards(geometry).mask1(torch.ones(4, 1, *FRAME))
 
 
 @pytest.mark.parametrize("kind", ["flips", "everything"])
@@ -96,7 +105,7 @@ def test_backwards_is_the_same_augmentation_of_the_pair_played_backwards(kind):
     """The way there and back again ends where it began."""
     flow12 = constant_flow(3, -2, *FRAME, batch=4)
     geometry = draw(plain(**KINDS[kind]))
-    back = geometry.backwards()
+    back = backwards(geometry)
     image = smooth(*FRAME)
     assert torch.equal(back.image1(image), geometry.image2(image))
     assert torch.equal(back.image2(image), geometry.image1(image))
@@ -151,7 +160,7 @@ def test_masks_stay_zero_or_one_and_know_what_rotation_brings_in():
     geometry = draw(plain(rotation=45, crop=FRAME))
     mask = geometry.mask1(torch.ones(4, 1, *FRAME))
     assert set(mask.unique().tolist()) == {0.0, 1.0}
-    inside = geometry.points(geometry.to_source1)
+    inside = geometry.source1
     x, y = inside[:, :1], inside[:, 1:]
     far_in = (x > 0.01) & (y > 0.01) & (x < FRAME[1] - 1.01) & (y < FRAME[0] - 1.01)
     far_out = (x < -0.01) | (y < -0.01) | (x > FRAME[1] - 0.99) | (y > FRAME[0] - 0.99)
@@ -163,7 +172,7 @@ def test_masks_stay_zero_or_one_and_know_what_rotation_brings_in():
 def test_crops_without_rotation_lie_in_the_frame(crop):
     geometry = draw(plain(crop=crop, **{key: KINDS["everything"][key] for key in ("zoom", "stretch")}))
     assert geometry.crop == (min(crop[0], FRAME[0]), min(crop[1], FRAME[1]))
-    points = geometry.points(geometry.to_source1)
+    points = geometry.source1
     for axis, length in ((0, FRAME[1]), (1, FRAME[0])):
         assert points[:, axis].min() >= -0.51
         assert points[:, axis].max() <= length - 0.49
@@ -180,18 +189,18 @@ def test_a_window_keeps_every_pixel_as_it_is():
     frame = (65, 129)
     image = texture(*frame, batch=6)
     torch.manual_seed(3)
-    window = draw_window(image, plain())
-    assert len(set(window.corners)) > 3
-    for index, (x, y) in enumerate(window.corners):
-        assert torch.equal(window.cut(image)[index], image[index, :, y : y + CROP[0], x : x + CROP[1]])
+    batch = with_window({"image1": image}, plain())
+    assert len(batch["corners"].unique(dim=0)) > 3
+    for index, (x, y) in enumerate(batch["corners"]):
+        assert torch.equal(cropped(image, batch, plain())[index], image[index, :, y : y + CROP[0], x : x + CROP[1]])
 
 
 def test_windows_lie_anywhere_in_the_frame_and_are_no_larger():
-    x, y = torch.tensor(draw_window(torch.empty(400, 1, *FRAME), plain()).corners).unbind(1)
+    x, y = with_window({"image1": torch.empty(400, 1, *FRAME)}, plain())["corners"].unbind(1)
     for place, free in ((x, FRAME[1] - CROP[1]), (y, FRAME[0] - CROP[0])):
         assert place.min() == 0 and place.max() == free
     small = texture(20, 30, batch=2)
-    assert torch.equal(draw_window(small, plain()).cut(small), small)
+    assert torch.equal(cropped(small, with_window({"image1": small}, plain()), plain()), small)
 
 
 def test_each_pair_gets_its_own_draw_and_the_same_seed_the_same():
@@ -245,7 +254,7 @@ def test_mixed_precision_does_not_round_coordinates():
         torch.manual_seed(0)
         with torch.autocast("cpu", torch.bfloat16, enabled=mixed):
             geometry = draw_geometry(1, frame, config, CPU)
-            found.append((geometry.to_source2, geometry.points(geometry.to_source1), geometry.flow12(flow)))
+            found.append((geometry.to_source2, geometry.source1, geometry.flow12(flow)))
     for exact, rounded in zip(*found, strict=True):
         assert torch.allclose(exact, rounded, atol=1e-3)
 
