@@ -207,6 +207,7 @@ def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: Disti
         "one_decoder": (turn.start != UNTRAINED and not has_one_decoder(network), "the weights have five decoders"),
         "enlarged": (not (turn.plain and size_of(network)), "it needs plain crops and FastFlowNet's fine iterations"),
         "photometric": (turn.photometric and config.offline and not turn.plain, "it needs plain crops, and plain is 0"),
+        "corrected": ((turn.role, turn.labels) != ("teacher", "student"), "it needs the student's pseudo-labels"),
         "halved": (not config.refiner, "it needs refiner=true"),
         "frozen_norm": (not has_norm, f"{turn.network} has no BatchNorm"),
         "optimiser.soap": (optimiser.soap and optimiser.orthogonal, "optimiser.orthogonal=true chooses Muon"),

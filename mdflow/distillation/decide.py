@@ -25,13 +25,19 @@ def decide(turns: Sequence[Turn], facts: Facts, sized: Callable[[Turn], Turn]) -
         camera = (facts.camera or "turns") if turn.camera == "auto" else turn.camera
         # In heavy noise the pseudo-labels lose a fixed camera's small things, and higher rates would learn that.
         noisy = (facts.noise or 0) > NOISY and camera != "fixed" if turn.noisy == "auto" else turn.noisy
-        turn = turn.model_copy(update={"camera": camera, "noisy": noisy})
+        turn = with_labels(turn, facts.own_flow).model_copy(update={"camera": camera, "noisy": noisy})
         if (share := turn.row().get("share")) is not None:
             shares.append(share if turn.role == "student" else 1 - share)
         has_crop, turn = CROP in turn.row(), turn.with_row()
         turn = sized(turn)
         decided.append(within_frames(turn, facts) if has_crop or further_binning(turn, facts) > 1 else turn)
     return shared_out(decided, shares[0]) if shares else decided
+
+
+def with_labels(turn: Turn, own_flow: float | None) -> Turn:
+    """The turn in which the student's flow is `corrected`, unless `Facts.own_flow` says that it is better as it is."""
+    is_corrected = own_flow is None or own_flow >= 1
+    return turn.model_copy(update={"corrected": is_corrected}) if turn.corrected == "auto" else turn
 
 
 def within_frames(turn: Turn, facts: Facts) -> Turn:

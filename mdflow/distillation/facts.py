@@ -43,6 +43,8 @@ class Facts(Settings):
     """Of a camera that travels, a focus of expansion. It is looked for only with `complete_labels`."""
     binning: int = 1
     """The binning at which the run works."""
+    own_flow: float | None = None
+    """On rendered pairs, the error of a student's own flow as a share of the corrected one's; none: not measured."""
 
 
 class Drive(NamedTuple):
@@ -80,9 +82,11 @@ def can_label_ground(video: Dataset, binning: int, role: str | None) -> bool:
     return binning >= least
 
 
-def measure(material: Material, validation: ByReference | None, travel: Travel | None = None) -> Facts:
+def measure(
+    material: Material, validation: ByReference | None, travel: Travel | None = None, own_flow: float | None = None
+) -> Facts:
     """Look at the video; all ranks do so together."""
-    found: dict[str, Any] = {"frame": material.frames.usual.shape, "travel": travel}
+    found: dict[str, Any] = {"frame": material.frames.usual.shape, "travel": travel, "own_flow": own_flow}
     found["binning"] = material.division.binning
     if pair := next(material.frames.with_motion(), None):
         rows, columns = part = picture_of(pair)

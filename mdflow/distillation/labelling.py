@@ -22,7 +22,7 @@ from mdflow.labels.labels import FORWARD, LabelledPair
 from mdflow.labels.mask import masked
 from mdflow.labels.scale import labelling_shrink
 from mdflow.labels.sources import FromFiles, FromNetwork, RefinedFlow, Source
-from mdflow.labels.stages import stages_of, through
+from mdflow.labels.stages import stages_of, through, with_leaving_flow
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import size_of
 from mdflow.training.head import camera_example
@@ -40,11 +40,12 @@ class Labelling:
     def __init__(self, run: Run, turn: Turn, flow_of: RefinedFlow, before: FlowNetwork) -> None:
         self.run, self.turn, self.before, self.device = run, turn, before.eval(), run.device
         self.config, self.order = turn.config(run.config), run.material.order
-        self.stages = stages_of(self.config, turn.camera, run.survey)
+        self.completion = [] if turn.learns_own_flow() else stages_of(self.config, turn.camera, run.survey)
+        self.stages = [with_leaving_flow] if turn.learns_own_flow() else self.completion
         self.shrink = run.further_binning(turn) * size_of(before).get("shrink", 1)  # at which the learner sees frames
         seen = self.shrink * self.config.augment.crop[0], self.shrink * self.config.augment.crop[1]
         video, files = self.order.video, self.order.files
-        context = bool(self.stages) and turn.camera == "travels"
+        context = bool(self.completion) and turn.camera == "travels"
         self.source: Source = FromFiles(video, files) if files else FromNetwork(video, flow_of, seen, context)
 
     def pool(self) -> Pool[Entry]:
@@ -82,7 +83,8 @@ class Labelling:
         """Label the pairs that were read at some indices, complete their labels, and mask them."""
         completed = [through(self.stages, pair) for pair in self.source([pair for _, pair in read])]
         kept = [pair.sample() for pair in masked(self.config.confidence, self.device, completed)]
-        self.run.completed += [one for one in completed if one.labels[FORWARD].added().any() or self.run.survey]
+        for pair in completed if self.completion else ():
+            self.run.completed += [pair] if self.run.survey or pair.labels[FORWARD].added().any() else []
         self.run.examples[self.turn.role] = kept[-1]
         return [self.entry(index, whole, pair) for (index, _), whole, pair in zip(read, completed, kept, strict=True)]
 

@@ -18,7 +18,7 @@ from mdflow.distillation.samples import Samples
 from mdflow.distillation.turn import Turn
 from mdflow.evaluation.ratios import GAIN
 from mdflow.evaluation.validation import digest_of
-from mdflow.labels.sources import RefinedFlow
+from mdflow.labels.sources import OwnFlow, RefinedFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import set_size
 from mdflow.system import ranks
@@ -58,7 +58,7 @@ def take(run: Run, turn: Turn) -> bool:
 def learn_offline(run: Run, turn: Turn, by: str, before: FlowNetwork) -> None:
     """Label and mask pairs as the turn goes on, make augmented samples of them, and train on those."""
     config, learner = turn.config(run.config), run.networks[turn.role]
-    flow_of = RefinedFlow(run.networks[by], config.refiner)
+    flow_of = OwnFlow(run.networks[by]) if turn.learns_own_flow() else RefinedFlow(run.networks[by], config.refiner)
     pool = Labelling(run, turn, flow_of, before).pool
     samples = Samples(turn, config, pool, turn.enlarged if learner._skips_fine_iterations() else 0)
     run.train(turn, before, partial(label_terms, turn, config, learner), samples.batches)

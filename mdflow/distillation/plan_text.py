@@ -31,6 +31,9 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
     for turn in (turn for turn in turns if turn.round == turns[0].round):
         length = f"{turn.steps} steps" if turn.steps else f"{100 * left * turn.share:.0f} % of the time"
         whose = {"files": "the files'", turn.role: "its own"}.get(turn.labels, f"the {turn.labels}'s")
+        if turn.role == "student" and any(one.learns_own_flow() for one in turns):
+            lines += [f"  The student, {turn.network}, keeps its weights, and its own flow labels and validates."]
+            continue
         lines += [f"  The {turn.role}, {turn.network}, learns {whose} pseudo-labels for {length}."]
         lines += [f"    {line}" for line in method_lines(turn, turn.config(run))]
         if turn.encoder_factor != 1:
@@ -69,9 +72,16 @@ def facts_lines(
     found += [f"{facts.picture[3]}x{facts.picture[2]} of them between black bars"] if facts.picture else []
     lines = [f"The video has {', '.join(found)}."]
     lines += [f"  The camera {CAMERAS[facts.camera]}."] if facts.camera else []
-    lines += [f"  {TRAVELS}"] if facts.travel else []
+    is_own = any(turn.learns_own_flow() for turn in turns)
+    lines += [f"  {TRAVELS}"] if facts.travel and not is_own else []
     if facts.noise is not None:
         lines += [f"  The noise is {facts.noise:.3f} of the contrast, and noisy video has more than {NOISY:g}."]
+    if facts.own_flow is not None:
+        result = "learned as it is" if is_own else "corrected"
+        lines += [
+            f"  On rendered pairs the student's own flow has {facts.own_flow:.2f} times the error of the corrected "
+            f"one, so it is {result}; --set teacher_turn.corrected={str(is_own).lower()} changes that."
+        ]
     for role, (before, turn) in {one.role: (old, one) for old, one in zip(wanted, turns, strict=True)}.items():
         lines += [f"  {line}" for line in consequences(facts, before, turn, networks[role])]
     return "\n".join(lines)

@@ -10,19 +10,23 @@ import torch
 
 from mdflow.config import CLASSICAL, FROM_TEACHER, DistillConfig
 from mdflow.data.sample import Sample
-from mdflow.distillation.decide import decide, further_binning, why_without_preset, with_size
+from mdflow.distillation.decide import decide, further_binning, why_without_preset, with_labels, with_size
 from mdflow.distillation.facts import Facts, measure
+from mdflow.distillation.own_flow import own_flow_ratio, rendered_like
 from mdflow.distillation.recipe import OTHER
 from mdflow.distillation.rollback import GREAT_GAIN
+from mdflow.distillation.starts import is_brought
 from mdflow.distillation.stored_plan import store_plan
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import Turn
 from mdflow.distillation.validation.by_reference import ByReference
+from mdflow.distillation.validation.by_student import ByStudent
 from mdflow.distillation.validation.reference import is_clearly_worse
 from mdflow.evaluation.examine import Examination
 from mdflow.evaluation.ratios import GAIN, REFERENCE, ratio_of
 from mdflow.evaluation.validation import digest_of, examiner_of
 from mdflow.inference.at_speed import AtSpeed
+from mdflow.kernels.core_library import has_core
 from mdflow.labels.drives.travel import Survey, Travel
 from mdflow.labels.labels import LabelledPair
 from mdflow.labels.stages import stages_of
@@ -61,17 +65,30 @@ class Run:
     completed: deque[LabelledPair] = field(default_factory=lambda: deque(maxlen=3))  # for the report too
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
     trained: set[str] = field(default_factory=set)  # the roles whose weights a turn has changed
+    passes_own_flow: bool = False  # whether the student's flow labels and validates as it is
     student_start: FlowNetwork | None = None  # of the turn that has just ended, if that hardly changed the student
 
     def begin(self, turns: Sequence[Turn], travel: Travel | None, stored: Facts | None) -> list[Turn]:
         """Measure the video, unless a resumed run has `stored` its facts; decide the turns, and store the plan."""
-        if self.config.reference_flow:
+        own_flow = stored.own_flow if stored else self.try_student(turns, bool(travel))
+        self.passes_own_flow = any(with_labels(turn, own_flow).learns_own_flow() for turn in turns)
+        if self.config.reference_flow and self.passes_own_flow:
+            self.validation = ByStudent(self.material.division.pairs, self.networks["student"])
+        elif self.config.reference_flow:
             stages = stages_of(self.config, "travels" if travel else "auto", self.survey)
             self.validation = self.material.validation(self.networks.values(), stages)
-        self.facts = stored or measure(self.material, self.validation, travel)
+        self.facts = stored or measure(self.material, self.validation, travel, own_flow)
         decided = [self.fitted(turn) for turn in decide(turns, self.facts, self.sized)]
         store_plan(self.folder, self.config, decided, self.material.division, self.facts)
         return decided
+
+    def try_student(self, turns: Sequence[Turn], drives: bool) -> float | None:
+        """`Facts.own_flow` where a turn leaves it open. The shipped students are known to gain by the correction."""
+        is_open = any(turn.corrected == "auto" and turn.labels == "student" for turn in turns)
+        has_correction = self.config.refiner and self.config.reference_flow is True and has_core()
+        if not (is_open and has_correction and is_brought(self.config.student)):
+            return None
+        return own_flow_ratio(self.networks["student"], rendered_like(self.material.division.pairs, drives))
 
     def sized(self, turn: Turn) -> Turn:
         """`with_size` of the turn's network. A run without the refiner has no preset and no rendered samples either."""
@@ -176,6 +193,11 @@ class Run:
 
     def labelling(self, turn: Turn) -> str | None:
         """The role whose flow is learned. The paper has no refiner, so without a better network it has no turn."""
+        if self.passes_own_flow and turn.role == "student":
+            self.remarks.append(f"{turn.stage}: left out, since the student is ahead of the teacher already.")
+            return None
+        if turn.learns_own_flow():
+            return "student"
         if turn.labels != (other := OTHER[turn.role]) or other not in self.networks:
             return turn.role
         if self.config.offline and other == "student" and self.is_like_zero_flow(other, turn.role):
@@ -257,7 +279,8 @@ class Run:
         self.labelled += turn.entered(steps)
         seen = f"{self.material.order.different(turn.entered(steps))} of the {len(self.material.video)} pairs"
         way = "the refiner" if refiner else "a plain variational step"
-        maker = f"by the {by}, {self.networks[by].description()['network']}, through {way}"
+        way = "as they are" if turn.learns_own_flow() else f"through {way}"
+        maker = f"by the {by}, {self.networks[by].description()['network']}, {way}"
         maker = f"from {self.config.label_folder}" if turn.labels == "files" else maker
         self.lines.append(f"{turn.stage}: {steps} step{'s' * (steps != 1)} on {seen}, with pseudo-labels {maker}.")
         self.lines += [f"{turn.stage}: some samples were rendered scenes with ground truth."] * bool(turn.rendered)

@@ -24,7 +24,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import is_code
 from mdflow.training.request import Request, network_of
 from mdflow.training.start import start_of
-from teachers import fits_shipped, has_publisher, published_weights
+from teachers import FURTHER_WEIGHTS, fits_shipped, has_publisher, published_weights
 
 STUDENTS = "raft", "pwcnet", "lightflow"  # the paper trains them from nothing, and so do options that spoil weights
 DEEPER = {"coarse_steps": 1, "finest_steps": 1, "coarse_passes": 1, "iterations": 4}  # of a student than its teacher
@@ -55,6 +55,12 @@ def with_starts(config: DistillConfig, starts: Mapping[str, Mapping[str, Any]]) 
 def is_downloaded(own: NetworkConfig) -> bool:
     """Whether the starting weights come from their publisher."""
     return published_weights.is_asked_for(own.init) or (has_publisher(own.name) and start_of(own) == SHIPPED)
+
+
+def is_brought(own: NetworkConfig) -> bool:
+    """Whether the starting weights come from the user or a publisher, so that nothing is known of their flow."""
+    known = SHIPPED, UNTRAINED, FROM_TEACHER, *FURTHER_WEIGHTS
+    return is_code(own.name) or is_downloaded(own) or start_of(own) not in known
 
 
 def roles_of(config: DistillConfig) -> list[str]:

@@ -67,6 +67,8 @@ class Turn(Settings):
     """The weights that the role begins the run with, as `teacher.init` names them."""
     labels: Literal["student", "teacher", "files"]
     """Whose pseudo-labels are learned, unless they are clearly worse. A number sets the weight `labels` instead."""
+    corrected: OnlyOffline[OfWeights[Literal["auto"] | bool]] = True
+    """Whether the student's flow is corrected; false: it labels and validates as it is; auto: rendered pairs decide."""
     steps: Count | None
     """Number of training steps; none: the clock ends the turn."""
     share: Share = 1
@@ -177,6 +179,10 @@ class Turn(Settings):
     def without_head(self, network: FlowNetwork) -> FlowNetwork:
         """The network at the turn's size, but without a head, whose weights would have to be read."""
         return at_size(network, self.options() | {"head": False})
+
+    def learns_own_flow(self) -> bool:
+        """Whether the teacher learns the student's flow with no step behind it."""
+        return self.corrected is False and (self.role, self.labels) == ("teacher", "student")
 
     def trains_head(self, learner: FlowNetwork) -> bool:
         """Whether the network has a refinement head that learns in this turn."""

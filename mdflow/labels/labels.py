@@ -20,9 +20,10 @@ class Origin(IntEnum):
     """Where a pixel's label comes from.
 
     CAMERA: it is fixed to the camera, as a bonnet is. PRESET: the default preset's last step. NONE: it has no label.
+    UNCHECKED: a strong network's flow that leaves the frame.
     """
 
-    PAIR, FRAME_BEFORE, GROUND, CAMERA, PRESET, NONE = range(6)
+    PAIR, FRAME_BEFORE, GROUND, CAMERA, PRESET, NONE, UNCHECKED = range(7)
 
 
 class Labels(NamedTuple):

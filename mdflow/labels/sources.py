@@ -1,4 +1,4 @@
-"""Where pseudo-labels come from: the refined flow of a network, or files."""
+"""Where pseudo-labels come from: a network's refined or own flow, or files."""
 
 import copy
 from collections.abc import Sequence
@@ -65,6 +65,14 @@ class RefinedFlow:
     def predictor(self, image: np.ndarray) -> Predictor:
         """The predictor for frames of this size."""
         return self.predictors[labelling_shrink(image)]
+
+
+class OwnFlow(RefinedFlow):
+    """The flow of a network's present weights with no step behind it, on frames that are shrunk by their size."""
+
+    def __init__(self, network: FlowNetwork) -> None:
+        self.refiner, network = False, for_shrunk_frames(copy.deepcopy(network))
+        self.predictors = {by: Predictor(network, fit, review=False) for by, fit in FITS.items()}
 
 
 def both_ways(predictor: Predictor, image1: np.ndarray, image2: np.ndarray) -> tuple[np.ndarray, np.ndarray]:

@@ -11,13 +11,16 @@ pair. Validation has only the forward labels, and no frame behind the pair.
 from collections.abc import Iterable
 from functools import partial
 
+import numpy as np
+
 from mdflow.config import DistillConfig
 from mdflow.kernels.core_library import has_core
 from mdflow.labels.default_flow import WithDefault
 from mdflow.labels.drives.frame_before import from_frame_before
 from mdflow.labels.drives.ground import from_ground, with_still_bonnet
 from mdflow.labels.drives.travel import Survey, with_ego_motion
-from mdflow.labels.labels import LabelledPair, Stage
+from mdflow.labels.labels import LabelledPair, Origin, Stage
+from mdflow.ops.arrays import stays_inside
 
 
 def stages_of(config: DistillConfig, camera: str, survey: Survey | None) -> list[Stage]:
@@ -36,6 +39,17 @@ def stages_of(config: DistillConfig, camera: str, survey: Survey | None) -> list
     if completes and config.refiner and config.reference_flow is True and has_core():
         stages += [WithDefault()]
     return stages
+
+
+def with_leaving_flow(pair: LabelledPair) -> LabelledPair:
+    """The only stage behind a strong network. It keeps the flow that leaves the frame, which the mask cannot check.
+
+    That is a drive's fastest road, and the edge of every pan.
+    """
+    for direction, labels in pair.labels.items():
+        leaves = ~stays_inside(labels.flow) & np.isfinite(labels.flow).all(2)
+        pair = pair.with_labels(direction, labels.replaced(leaves, labels.flow, Origin.UNCHECKED))
+    return pair
 
 
 def through(stages: Iterable[Stage], pair: LabelledPair) -> LabelledPair:

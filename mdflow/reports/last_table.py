@@ -25,7 +25,7 @@ ON_MOVING = Column("moving", "EPE to reference on small moving things", ".3f")  
 MEANINGS = {
     REFERENCE: (
         "EPE to reference is the distance in pixels from an estimate of the flow on held-out pairs, not a true error.",
-        "That estimate is the median of pseudo-labels and of two flows by LadderFlow, another network.",
+        "That estimate is the median of pseudo-labels and of two flows by LadderFlow, or a better student's own flow.",
     ),
     DECIDING: (
         "The column validation is the score that compares a network before and after training.",

@@ -36,6 +36,7 @@ rounds=1:
     .supervised.uncertainty: 0.0
     .supervised.unit: 1.0
     camera: auto
+    corrected: true
     encoder_factor: 1.0
     enlarged: 0.0
     faster: 0.0
@@ -114,6 +115,7 @@ rounds=1:
     .supervised.unit: 1.0
     .unsupervised: 0.5
     camera: auto
+    corrected: auto
     encoder_factor: 4.0
     enlarged: 0.5
     faster: 0.0
@@ -241,6 +243,7 @@ student.name=raft offline=false:
     .supervised.exponent: 1.0
     .supervised.gamma: 0.8
     .unsupervised: 1.0
+    corrected: true
     encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 24

@@ -34,6 +34,7 @@ OTHERS = {
     "labels": ["student", "teacher", "files"],
     "iterations": [2, 3],
     "noisy": [True, False],
+    "corrected": [True, False],
     "data.reuse": [2],
     "camera": ["fixed", "travels"],
     "speed": ["fast", "best"],

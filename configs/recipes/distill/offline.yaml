@@ -33,8 +33,8 @@ turns:
 
   roles:
     teacher:
-      new: {photometric: true, size: auto, speed: balanced, plain: 0.125}
-      trained: {photometric: true, size: auto, speed: balanced}
+      new: {photometric: true, size: auto, speed: balanced, corrected: auto, plain: 0.125}
+      trained: {photometric: true, size: auto, speed: balanced, corrected: auto}
     student:
       trained: {frozen_norm: true, halved: true, first_pairs: 4, pair_every: 4, share: 0.12, cpu: {default_steps: 50}}
     student_alone:  # the teacher has no turn, or no weights of its own
