@@ -19,13 +19,13 @@ SMALLEST, LARGEST = (144, 256), (448, 1024)  # sizes of the rendered frames
 SLOWEST = 1.0  # pixels a frame
 
 
-def rendered_like(pairs: Sequence[Sample], drives: bool) -> Synthetic:
-    """Drives, or else scenes that move about as fast as the default finds these pairs to, at about their size."""
+def rendered_like(pairs: Sequence[Sample]) -> Synthetic:
+    """Scenes that move about as fast as the default finds these pairs to, at about their size."""
     predict = Predictor(speed="fast")
     speed = max(float(np.median([length(predict(pair.image1, pair.image2)).mean() for pair in pairs])), SLOWEST)
     height, width = np.clip(pairs[0].image1.shape[:2], SMALLEST, LARGEST).tolist()
     motion = speed / 2, 2 * speed
-    return Synthetic(PAIRS, (height, width), motion, SEED, camera=0.7, hard=0.3, texture_count=16, drives=drives)
+    return Synthetic(PAIRS, (height, width), motion, SEED, camera=0.7, hard=0.3, texture_count=16)
 
 
 def own_flow_ratio(student: FlowNetwork, scenes: Synthetic) -> float:

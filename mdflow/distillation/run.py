@@ -70,7 +70,7 @@ class Run:
 
     def begin(self, turns: Sequence[Turn], travel: Travel | None, stored: Facts | None) -> list[Turn]:
         """Measure the video, unless a resumed run has `stored` its facts; decide the turns, and store the plan."""
-        own_flow = stored.own_flow if stored else self.try_student(turns, bool(travel))
+        own_flow = stored.own_flow if stored else None if travel else self.try_student(turns)
         self.passes_own_flow = any(with_labels(turn, own_flow).learns_own_flow() for turn in turns)
         if self.config.reference_flow and self.passes_own_flow:
             self.validation = ByStudent(self.material.division.pairs, self.networks["student"])
@@ -82,13 +82,16 @@ class Run:
         store_plan(self.folder, self.config, decided, self.material.division, self.facts)
         return decided
 
-    def try_student(self, turns: Sequence[Turn], drives: bool) -> float | None:
-        """`Facts.own_flow` where a turn leaves it open. The shipped students are known to gain by the correction."""
+    def try_student(self, turns: Sequence[Turn]) -> float | None:
+        """`Facts.own_flow` where a turn leaves it open.
+
+        The shipped students are known to gain by the correction. So is a drive, even behind its true flow.
+        """
         is_open = any(turn.corrected == "auto" and turn.labels == "student" for turn in turns)
         has_correction = self.config.refiner and self.config.reference_flow is True and has_core()
         if not (is_open and has_correction and is_brought(self.config.student)):
             return None
-        return own_flow_ratio(self.networks["student"], rendered_like(self.material.division.pairs, drives))
+        return own_flow_ratio(self.networks["student"], rendered_like(self.material.division.pairs))
 
     def sized(self, turn: Turn) -> Turn:
         """`with_size` of the turn's network. A run without the refiner has no preset and no rendered samples either."""

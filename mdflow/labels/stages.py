@@ -44,7 +44,7 @@ def stages_of(config: DistillConfig, camera: str, survey: Survey | None) -> list
 def with_leaving_flow(pair: LabelledPair) -> LabelledPair:
     """The only stage behind a strong network. It keeps the flow that leaves the frame, which the mask cannot check.
 
-    That is a drive's fastest road, and the edge of every pan.
+    A network learns that flow only from labels, at the edge of every pan.
     """
     for direction, labels in pair.labels.items():
         leaves = ~stays_inside(labels.flow) & np.isfinite(labels.flow).all(2)

@@ -93,7 +93,7 @@ def test_a_weaker_students_flow_is_corrected_unless_the_user_says_otherwise(tmp_
 
 
 def test_the_shipped_student_is_better_corrected():
-    scenes = own_flow.rendered_like([VIDEO[0]], drives=False)
+    scenes = own_flow.rendered_like([VIDEO[0]])
     assert scenes.size == (144, 256) and scenes.motion[0] < length(VIDEO[0].flow12).mean() < scenes.motion[1]
     assert own_flow.own_flow_ratio(load("raft_small", fine_iterations=0, finest_iterations=0), scenes) > 1
 
