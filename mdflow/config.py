@@ -139,10 +139,7 @@ class DataConfig(Settings):
     workers: NonNegativeInt = 1
     """Number of processes that decode and render frames; with 0 the training process does that itself."""
     reuse: Count | None = None
-    """Samples for each pair that is read, but under `offline`; none: 8 on a GPU, and on a CPU 1 to 32.
-
-    A CPU takes 32 in a run by `minutes`, 1 with ground truth, and else 4.
-    """
+    """Samples for each pair read, unless `offline`; none: a GPU 8; a CPU 32 by `minutes`, 1 with labels, else 4."""
     synthetic: SyntheticConfig = SyntheticConfig()
 
 
