@@ -72,6 +72,7 @@ class Labelling:
         with closing(loaded(self.source.reader, tasks, math.ceil(workers / DECODING))) as read:
             if not workers or self.device.type == "mps":
                 yield from chain.from_iterable(map(self.label, read))
+                return
             tasks_ahead = max(min(workers, ahead // size), 1)
             threads = ThreadPoolExecutor(tasks_ahead, "pseudo-labels")
             try:

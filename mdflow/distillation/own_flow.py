@@ -6,6 +6,7 @@ import numpy as np
 
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Sample
+from mdflow.distillation.samples import rendered_scenes
 from mdflow.evaluation.ratios import geometric_mean, ratio_of
 from mdflow.inference.predictor import Predictor
 from mdflow.labels.default_flow import WithDefault
@@ -24,8 +25,7 @@ def rendered_like(pairs: Sequence[Sample]) -> Synthetic:
     predict = Predictor(speed="fast")
     speed = max(float(np.median([length(predict(pair.image1, pair.image2)).mean() for pair in pairs])), SLOWEST)
     height, width = np.clip(pairs[0].image1.shape[:2], SMALLEST, LARGEST).tolist()
-    motion = speed / 2, 2 * speed
-    return Synthetic(PAIRS, (height, width), motion, SEED, camera=0.7, hard=0.3, texture_count=16)
+    return rendered_scenes(PAIRS, (height, width), (speed / 2, 2 * speed), SEED)
 
 
 def own_flow_ratio(student: FlowNetwork, scenes: Synthetic) -> float:

@@ -32,10 +32,17 @@ LATEST = 16  # rendered pairs in the pool, for each two samples of a process's b
 FIRST_RENDERED = 8  # pairs that come in at once, one in each step
 
 
+def rendered_scenes(
+    pairs: int, size: tuple[int, int], motion: tuple[float, float], seed: int, drives: bool = False
+) -> Synthetic:
+    """The scenes with exact flow that a distillation learns from, and on which it tries a student."""
+    return Synthetic(pairs, size, motion, seed, camera=0.7, hard=0.3, texture_count=16, drives=drives)
+
+
 def rendered_pool(turn: Turn, config: DistillConfig) -> Pool[list[Labelled]]:
     """Drives if the camera travels, or else scenes with fast motion; each in the directions that it has."""
     drives, own = turn.camera == "travels", len(ranks.share(config.batch_size))
-    scenes = Synthetic(2**62, RENDERED_SIZE, MOTION, config.seed, camera=0.7, hard=0.3, texture_count=16, drives=drives)
+    scenes = rendered_scenes(2**62, RENDERED_SIZE, MOTION, config.seed, drives)
 
     def read(first: int) -> Generator[list[Labelled]]:
         tasks = ([(turn.shift << 32) + number * ranks.count() + ranks.number()] for number in count(first))
