@@ -9,6 +9,7 @@ from typing import BinaryIO
 
 HEAD = 4096  # bytes in which a header states the file's size
 MOST_PARTS = 10_000  # boxes or chunks that are walked through
+HEADER = 8  # bytes of the length and kind of a box or chunk
 MATROSKA, SEGMENT = b"\x1a\x45\xdf\xa3", b"\x18\x53\x80\x67"
 ASF_PROPERTIES = bytes.fromhex("a1dcab8c47a9cf118ee400c00c205365")
 ZEROS = 1024  # so many at the end of a file may be room that a download has reserved and not filled
@@ -52,8 +53,10 @@ def _end_of_boxes(ends: dict[bytes, int], size: int) -> int:
     if b"moov" not in ends:
         return 0
     end = max(ends.get(kind, 0) for kind in (b"moov", b"moof", b"mdat"))
-    if b"moof" in ends and b"mfra" not in ends and bytes(4) in ends:  # zeros stand in place of the next fragment
-        return size + 1
+    if b"moof" in ends and b"mfra" not in ends:
+        lacks_data, has_torn_header = ends.get(b"mdat", 0) in range(1, ends[b"moof"]), size - end in range(1, HEADER)
+        if lacks_data or has_torn_header or bytes(4) in ends:  # zeros stand in place of the next fragment
+            return size + 1
     may_go_on = b"moof" in ends or not ends.get(b"mdat")
     return 0 if may_go_on and end <= size else end
 
@@ -84,12 +87,12 @@ def _end_of_chunks(file: BinaryIO, size: int) -> int:
     """Where the RIFF chunks of an AVI say that they end; beyond a gigabyte it has several."""
     place = file.seek(0)
     for _ in range(MOST_PARTS):
-        if place + 8 > size:
+        if place + HEADER > size:
             break
-        kind, length = struct.unpack("<4sI", file.read(8))
+        kind, length = struct.unpack("<4sI", file.read(HEADER))
         if kind != b"RIFF" or length in (0, 2**32 - 1):
             break
-        place = file.seek(place + 8 + length)
+        place = file.seek(place + HEADER + length)
     return place
 
 
@@ -97,12 +100,12 @@ def _boxes(file: BinaryIO, size: int) -> Iterator[tuple[bytes, int]]:
     """The kind and the stated end of each outermost box of an MP4 or MOV; 0 for one that states no length."""
     place = file.seek(0)
     for _ in range(MOST_PARTS):
-        if place + 8 > size:
+        if place + HEADER > size:
             break
-        length, kind = struct.unpack(">I4s", file.read(8))
+        length, kind = struct.unpack(">I4s", file.read(HEADER))
         if length == 1:  # a box beyond 4 GB has its length behind its name
             (length,) = struct.unpack(">Q", file.read(8).ljust(8, b"\0"))
         yield kind, place + length if length else 0
-        if length < 8 or place + length > size:  # the first goes up to the end of the file
+        if length < HEADER or place + length > size:  # the first goes up to the end of the file
             break
         place = file.seek(place + length)

@@ -8,7 +8,7 @@ import av
 from av.stream import Disposition
 
 from mdflow.data.decoding.endings import VIDEO_ENDINGS
-from mdflow.data.decoding.stated_size import lacks_index
+from mdflow.data.decoding.stated_size import lacks_bytes, lacks_index
 from mdflow.data.decoding.upright import is_sideways
 from mdflow.data.limits import MOST_PIXELS, SHRINK, TOO_MANY_PIXELS, check_pixels
 from mdflow.errors import InputError
@@ -55,6 +55,11 @@ def open_file(path: Path, options: dict[str, str]) -> av.container.InputContaine
             raise InputError(
                 f"{path} has no index: it was cut off while it was recorded or copied. Copy it again, or rebuild the "
                 "index with a repair tool such as untrunc and another video of the same camera."
+            ) from error
+        if lacks_bytes(path):
+            raise InputError(
+                f"{path} is cut off after {path.stat().st_size:,} bytes: it is shorter than its header says. "
+                "Copy it again."
             ) from error
         raise InputError(f"{path} cannot be opened as a video: {error.strerror or error}.") from error
     if not container.streams.video or film(container).cctx is None:

@@ -1,5 +1,6 @@
 """A copy of a video that broke off is refused, and a whole file or an unfinished recording is not."""
 
+import re
 from types import SimpleNamespace
 
 import av
@@ -26,6 +27,7 @@ def remuxed(source, path, **options):
 def broken_off(path, filling=b""):
     content = path.read_bytes()
     kept = len(content) * 6 // 10
+    kept += content[kept + 4 : kept + 8] == b"moof"  # an MP4 that ends with a whole fragment is a whole recording
     path.write_bytes(content[:kept] + filling * (len(content) - kept))
     return path
 
@@ -101,6 +103,18 @@ def test_a_video_that_ends_before_its_stated_duration_is_refused(tmp_path, name,
     assert open_footage([path]).pair_count == 29
     with pytest.raises(InputError, match=f"{name} is cut off after"):
         open_footage([broken_off(path, filling)])
+
+
+@pytest.mark.parametrize("filling", [b"", b"\0"], ids=["shorter", "zeros"])
+def test_a_fragment_may_break_off_at_any_byte(tmp_path, filling):
+    content = muxed(tmp_path / "a.mp4", **KINDS["frames.mp4"]).read_bytes()
+    start, end = [found.start() - 4 for found in re.finditer(b"moof", content)][14:16]
+    for kept in range(start + 1, end):
+        (tmp_path / "b.mp4").write_bytes(content[:kept] + filling * (len(content) - kept))
+        with pytest.raises(InputError, match="is cut off after"):
+            open_footage([tmp_path / "b.mp4"])
+    (tmp_path / "b.mp4").write_bytes(content[:end])
+    assert open_footage([tmp_path / "b.mp4"]).pair_count == 15
 
 
 @pytest.mark.parametrize("name", [name for name in KINDS if name != "frames.mp4"])

@@ -74,6 +74,7 @@ def read_in_worker(video, numbers, shown):
 
 def test_a_forked_worker_reads_what_its_parent_has_open(tmp_path):
     """Neither waits for the other's decoder, nor moves the other's place in the file."""
+    gc.collect()  # the worker would wait for the threads of the encoders that earlier tests have left
     video = Video(encode(tmp_path / "a.mp4", FRAMES, g="12"), 0)
     forgotten = Video(video.path)
     forgotten.itself = forgotten
