@@ -191,7 +191,7 @@ class Turn(Settings):
     def rate_factors(self, learner: FlowNetwork) -> dict[str, float]:
         """The factors on the turn's rate of those `parameter_groups` that have a rate of their own."""
         faster = self.noise_factor if self.noisy is True else 1
-        # The groups must not depend on `noisy`: a checkpoint has the optimiser's state by group.
+        # Only the last group may depend on `noisy`: a checkpoint has the optimiser's state by group.
         factors = (
             {ENCODER_GROUP: faster * self.encoder_factor} if (self.encoder_factor, self.noise_factor) != (1, 1) else {}
         )

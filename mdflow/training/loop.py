@@ -162,7 +162,10 @@ class Progress:
         try:
             self.learner.load_state_dict(state["learner"])
             self.average.network.load_state_dict(state["average"])
-            self.optimiser.load_state_dict(state["optimiser"])
+            # Groups that an edited plan has added, as the head's for noisy video, come last and start anew.
+            groups = state["optimiser"]["param_groups"]
+            groups = groups + self.optimiser.state_dict()["param_groups"][len(groups) :]
+            self.optimiser.load_state_dict(state["optimiser"] | {"param_groups": groups})
             self.best, step = state["best"], state["step"]
         except (KeyError, ValueError, RuntimeError, TypeError, AttributeError) as error:
             raise InputError(

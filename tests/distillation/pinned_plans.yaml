@@ -123,7 +123,7 @@ rounds=1:
     frozen_norm: true
     frozen_update: false
     halved: false
-    head_rate: 0.001
+    head_rate: 0.0
     held_still: 1.0
     iterations: null
     labels: student
@@ -146,6 +146,8 @@ rounds=1:
     speed: balanced
     start: default
     steps: 1000
+    videos.fixed.head_rate: 0.001
+    videos.noisy.head_rate: 0.001
     videos.noisy.noise_factor: 4
     videos.travels.augment.crop: [320, 576]
     videos.travels.augment.flip_vertical: 0.0
@@ -247,7 +249,6 @@ student.name=raft offline=false:
     encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 24
-    head_rate: 0.0
     least_gain: 0.0
     noisy: false
     pair_every: 16
@@ -279,7 +280,6 @@ teacher.init=untrained:
     encoder_factor: 1.0
     enlarged: 0.33
     frozen_norm: false
-    head_rate: 0.0
     least_gain: 0.0
     noisy: false
     one_decoder: true
@@ -300,7 +300,6 @@ teacher.name=ladderflow:
     encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 24
-    head_rate: 0.0
     least_gain: 0.0
     network: ladderflow
     noisy: false
@@ -325,7 +324,6 @@ teacher.name=ladderflow teacher.init=untrained student.init=teacher:
     enlarged: 0.0
     first_pairs: 24
     frozen_norm: false
-    head_rate: 0.0
     least_gain: 0.0
     network: ladderflow
     noisy: false

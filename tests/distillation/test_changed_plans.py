@@ -52,4 +52,4 @@ def test_an_edited_kind_of_video_brings_its_values_but_for_those_that_were_edite
     assert distill(flags, out) == 0
     turn = last_turn(out)
     assert (turn["noise_factor"], turn["plain"], turn["settings"]["optimiser"]["learning_rate"]) == (2, 0.1, 1e-5)
-    assert turn["lower_edge"] == 0.5
+    assert (turn["lower_edge"], turn["head_rate"]) == (0.5, 1e-3)

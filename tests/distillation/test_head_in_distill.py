@@ -74,6 +74,14 @@ def test_a_killed_run_resumes_to_the_same_head(monkeypatch):
     assert len(calls) == 4 and weights("killed") == weights("whole")
 
 
+def test_on_clear_video_the_head_learns_only_once_a_resumed_plan_calls_it_noisy():
+    assert is_shipped(distilled("run", "teacher_turn.noisy=false", "teacher_turn.camera=turns").refinement)
+    plan = yaml.safe_load((file := Path("run/plan.yaml")).read_text())
+    plan["turns"][0]["noisy"] = True
+    file.write_text(yaml.safe_dump(plan))
+    assert not is_shipped(mdflow.distill("clip", "run", steps=4, resume=True).network.refinement)
+
+
 @pytest.mark.parametrize("setting", ["teacher.options.head=false", "refiner=false"])
 def test_one_setting_turns_it_off(setting):
     teacher = distilled("run", setting, steps=1)

@@ -84,7 +84,10 @@ def test_black_bars_are_neither_clear_video_nor_a_fixed_camera(bars, level):
 @pytest.mark.parametrize(
     ("settings", "encoder", "head"),
     [
-        ("teacher_turn.noisy=false", 6e-4, 1e-3),
+        ("teacher_turn.noisy=false", 6e-4, 0),
+        ("teacher_turn.noisy=false teacher_turn.camera=fixed", 6e-4, 1e-3),
+        ("teacher_turn.noisy=false teacher_turn.head_rate=2e-3", 6e-4, 2e-3),
+        ("teacher_turn.noisy=true teacher_turn.head_rate=0", 2.4e-3, 0),
         ("teacher_turn.noisy=true", 2.4e-3, 4e-3),
         ("teacher_turn.noisy=true teacher_turn.head_rate=2e-3", 6e-4, 2e-3),
         ("teacher_turn.noisy=true teacher_turn.encoder_factor=2", 3e-4, 1e-3),
@@ -96,14 +99,16 @@ def test_a_typed_rate_is_the_one_that_applies(settings, encoder, head):
     turns = planning.planned(Request({}, overrides=[*settings.split(), "teacher_turn.size.head=true"]))[1]
     turn = planning.decide(turns, Facts(frame=(480, 640)))[1]
     factors, rate = turn.rate_factors(load("fastflownet", "older", head=True)), turn.values()["optimiser.learning_rate"]
-    assert (rate * factors.get("encoder", 1), rate * factors["head"]) == pytest.approx((encoder, head))
+    assert (rate * factors.get("encoder", 1), rate * factors.get("head", 0)) == pytest.approx((encoder, head))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("noise", "step", "factor"), [(1, 3, 1), (12, 3, 4), (12, 0, 1)], ids=["clear", "noisy", "fixed"]
+    ("noise", "step", "factor", "head"),
+    [(1, 3, 1, 0), (12, 3, 4, 4e-3), (12, 0, 1, 1e-3)],
+    ids=["clear", "noisy", "fixed"],
 )
-def test_a_run_measures_the_noise_and_its_plan_repeats_it(noise, step, factor, tmp_path, monkeypatch, capsys):
+def test_a_run_measures_the_noise_and_its_plan_repeats_it(noise, step, factor, head, tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     written(tmp_path / "clip", panning(3, step=step, noise=noise, size=(100, 150)))
     with (
@@ -111,10 +116,12 @@ def test_a_run_measures_the_noise_and_its_plan_repeats_it(noise, step, factor, t
         patch.object(labelling, "camera_example", wraps=labelling.camera_example) as examples,
     ):
         mdflow.distill("clip", "run", steps=2, student="ladderflow", settings=SMALL)
-    assert rates.call_args.args[2] == pytest.approx({"encoder": 4 * factor, "head": factor * 1e-3 / 1.5e-4})
+    assert rates.call_args.args[2] == pytest.approx({"encoder": 4 * factor} | ({"head": head / 1.5e-4} if head else {}))
     stored = yaml.safe_load(Path("run/plan.yaml").read_text())["turns"][0]["noisy"]
     assert stored is (factor > 1) is ("counts as noisy" in capsys.readouterr().out)
-    known = examples.call_args.args[1].known1.mean()  # the confidence mask drops at least a tenth
-    assert 0 < known <= 0.9 if stored else known > 0.9
+    assert examples.called == bool(head)
+    if head:
+        known = examples.call_args.args[1].known1.mean()  # the confidence mask drops at least a tenth
+        assert 0 < known <= 0.9 if stored else known > 0.9
     assert main(["distill", "--config", "run/plan.yaml", "-o", "again"]) == 0
     assert len({digest(read_network(Path(run, "teacher.safetensors"))[2]) for run in ("run", "again")}) == 1

@@ -61,7 +61,8 @@ turns:
         encoder_factor: 4  # the encoder is what adapts to a camera; the decoders would forget at its rate
         noisy: auto
         videos:
-          noisy: {noise_factor: 4}  # on clear video such rates raise the error
+          fixed: {head_rate: 1.0e-3}
+          noisy: {noise_factor: 4, head_rate: 1.0e-3}  # on clear video such rates and a learning head raise the error
           travels:  # wide crops that hold the lower edge and the horizon; the decoders have to learn the road
             plain: 0.55
             rendered: 0.8  # or it forgets other roads and speeds than those of its few seconds
@@ -71,7 +72,6 @@ turns:
             augment: {crop: [320, 576], flip_vertical: 0.0}
             rate_share: 0.3
         least_gain: 0.01  # with less, it has only learned the errors that the pseudo-labels share with the reference
-        head_rate: 1.0e-3
         plain: 0.25
         rendered: 0.35  # or it forgets very fast motion
         enlarged: 0.5
