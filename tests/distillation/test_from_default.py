@@ -1,6 +1,7 @@
 """A distillation starts from the default, trains for a preset, and never ends behind it."""
 
 import re
+from dataclasses import replace
 from html import unescape
 from pathlib import Path
 from types import SimpleNamespace
@@ -13,13 +14,16 @@ import mdflow
 from mdflow import Predictor
 from mdflow.commands import main
 from mdflow.config import DistillConfig
+from mdflow.data.augment.small_objects import with_small_objects
+from mdflow.data.sample import Sample
 from mdflow.distillation.run import Run
-from mdflow.distillation.validation.by_reference import ByReference
+from mdflow.distillation.validation.by_reference import ByReference, with_small_things
 from mdflow.kernels.core_library import has_core, open_context
 from mdflow.labels.default_flow import WithDefault
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.sizes import in_preset
 from mdflow.ops.arrays import length
+from mdflow.ops.motion_weights import motion_weights
 from mdflow.stored.trained_for import TrainedFor
 from teachers import load
 
@@ -114,3 +118,18 @@ def test_away_from_small_things_the_default_has_no_say_in_the_reference():
     plain, validation = ByReference(pairs), ByReference(pairs, stages=[WithDefault()])
     changed = length(validation.references[0].flow12 - plain.references[0].flow12) > 0
     assert changed.any() and changed.mean() < 0.15
+
+
+def test_the_defaults_blotches_in_noise_are_no_small_things_of_the_reference():
+    frames, truth = panning(2, step=3, noise=30, size=(256, 320)), np.full((256, 320, 2), (-3, 0), np.float32)
+    default = WithDefault()
+    blotches = motion_weights(corrected := default.both_flows(*frames, truth)[1]) > 1
+    reference = with_small_things(default, Sample("", *frames, truth)).flow12
+    assert blotches.any() and length(reference - truth).sum() < 0.5 * length(corrected - truth)[blotches].sum()
+
+
+def test_the_reference_gets_the_small_things_that_matching_has_lost():
+    still = np.zeros((256, 320, 2), np.float32)
+    pair, things = with_small_objects(Sample("", FRAMES[0], FRAMES[0], still), 6, np.random.default_rng(0))
+    reference = with_small_things(WithDefault(), replace(pair, flow12=still)).flow12
+    assert length(reference - pair.flow12)[things].mean() < 0.5 * length(pair.flow12)[things].mean()

@@ -275,9 +275,16 @@ def completed(preset: Predictor, stages: Sequence[Stage], pair: Sample) -> Label
 
 
 def with_small_things(default: WithDefault, pair: Sample) -> Sample:
-    """A pair whose flow has the default preset's correction on small moving things."""
+    """A pair whose flow has the default preset's correction on small moving things.
+
+    Mirrored frames must show them too. Otherwise the default's blotches in rain and noise would count as such things,
+    and a network that has unlearned them as worse.
+    """
     assert pair.flow12 is not None
-    _, flow = default.both_flows(pair.image1, pair.image2, pair.flow12)
+    maps = pair.image1, pair.image2, pair.flow12
+    image1, image2, mirrored = (cv2.flip(one, -1) for one in maps)
+    others = default.both_flows(*maps)[1], -cv2.flip(default.both_flows(image1, image2, -mirrored)[1], -1)
+    flow = reference.median_of([pair.flow12, *others])
     return replace(pair, flow12=np.where(motion_weights(flow)[..., None] > 1, flow, pair.flow12))
 
 
