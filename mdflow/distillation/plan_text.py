@@ -15,7 +15,7 @@ from mdflow.training.unsupervised import PHOTOMETRIC
 
 DECIDES = """  Validation compares flows on held-out pairs, and refuses pseudo-labels that are clearly worse.
     It averages the old and the new weights after a turn without a clear gain, or in a preset without a great one.
-    If that average is worse than the old weights, or a preset has not clearly gained, it takes the turn back."""
+    If that average is worse than the old weights, or a preset has not clearly gained, it rolls the turn back."""
 REPORTS = "  Validation only reports: every turn is kept."
 SCALES = {1: "their full size", 2: "half of their size", 4: "a quarter of their size"}
 TRAVELS = (

@@ -69,7 +69,7 @@ def settle(
             reason = "the new ones alone tend to gain only" if is_clear else "validation found no clear gain"
             chosen, what = mean, f"keeps the mean of the old and the new weights, since {reason}"
         elif turn.speed or not is_clear:
-            chosen, what = before, "taken back, since validation found no gain"
+            chosen, what = before, "rolled back, since validation found no gain"
             advice = " Train for longer, or on more varied video." if turn.photometric and not turn.speed else ""
     if earlier is not None and ratio_of(*compared(chosen, earlier)) > 1:
         chosen, what, advice = earlier, "keeps its result from before --resume, since validation found no gain", ""

@@ -85,7 +85,7 @@ def first_sentence(figures: Mapping[str, Figures], ending: Ending) -> str:
         )
     start, result = (figures[name] for name in start_and_result(figures))
     if ending.is_unchanged:
-        what = "Training was taken back, since validation found no clear gain in this run"
+        what = "Training was rolled back, since validation found no clear gain in this run"
         what = what if ending.was_refused else "Nothing was gained in this run"
         use = preset if ending.from_default and not true_errors(result) else advice(figures, ending, 1)
         return f"{what}: the network has the weights that it started with; {use}."
@@ -105,7 +105,7 @@ def by_ground_truth(start: Figures, result: Figures, ending: Ending) -> str:
     """What training did to the true error, and whether validation says otherwise."""
     before, after = true_error(start), true_error(result)
     changes = [f"on {key.removeprefix(TRUE_ERROR)} {change(start, result, key)} px" for key in true_errors(result)]
-    text = f"{verdict(before, after, GAIN, 'did harm')}: the true error {' and '.join(changes)}"
+    text = f"{verdict(before, after, GAIN, 'did harm', 'gained little')}: the true error {' and '.join(changes)}"
     if DECIDING not in result:
         return text
     seen, score = ratio_of(result[DECIDING], start[DECIDING]), f"its score {change(start, result, DECIDING)}"
@@ -119,7 +119,8 @@ def by_ground_truth(start: Figures, result: Figures, ending: Ending) -> str:
 def by_validation(start: Figures, result: Figures, ending: Ending, has_shipped: bool) -> str:
     """What training did to the validation score, and whether the EPE to reference says otherwise."""
     before, after = start[DECIDING], result[DECIDING]
-    what = verdict(before, after, ending.gain, "seems to have done harm")
+    # So small a fall of the score can come with a rise of the true error.
+    what = verdict(before, after, ending.gain, "seems to have done harm", "changed little")
     by = "which is not the true error" + ("" if has_shipped else " and rests on DIS's flow")
     text = f"{what}: the validation score, {by}, {change(start, result, DECIDING)}"
     if (after - before) * (result[REFERENCE] - start[REFERENCE]) < 0:
@@ -127,10 +128,10 @@ def by_validation(start: Figures, result: Figures, ending: Ending, has_shipped: 
     return text
 
 
-def verdict(before: float, after: float, gain: float, harm: str) -> str:
+def verdict(before: float, after: float, gain: float, harm: str, little: str) -> str:
     """What the change of an error says of a training, which has gained below the share `gain` of the first error."""
     if (ratio := ratio_of(after, before)) < gain:
-        return "Training gained" if before - after >= LITTLE else "Training gained little"
+        return "Training gained" if before - after >= LITTLE else f"Training {little}"
     return "Training brought no clear gain" if ratio < LOSS else f"Training {harm}"
 
 

@@ -63,7 +63,7 @@ def test_beside_a_student_that_knows_nothing_a_gain_is_kept_and_harm_refused(tmp
     )
     assert after < 0.9 * before if gains else after == before < 0.9 * trained
     told = capsys.readouterr().out
-    assert ("round1_teacher: taken back" in told) != gains
+    assert ("round1_teacher: rolled back" in told) != gains
     assert (
         f"{8 if gains else 4} of the 11 pairs, with pseudo-labels by the teacher, ladderflow, through the refiner"
         in told

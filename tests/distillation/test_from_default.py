@@ -56,7 +56,7 @@ def test_a_training_that_does_harm_gives_the_default_back_and_says_so(speed, mon
     result, untrained = distilled(speed=speed), Predictor(speed=speed)(*FRAMES[:2])
     for predict in Predictor(checkpoint="run/teacher.safetensors"), Predictor(result.network):
         assert np.array_equal(predict(*FRAMES[:2]), untrained)
-    assert "Training was taken back" in report() and "use teacher" not in report()
+    assert "Training was rolled back" in report() and "use teacher" not in report()
     assert all(f"{one}, untrained" in report() for one in ("fastest", "best"))
     assert not any(words in report() for words in (", trained", "What each turn changed", "Before and after"))
 

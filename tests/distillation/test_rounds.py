@@ -137,7 +137,7 @@ def test_in_the_papers_recipe_a_student_that_is_ahead_is_not_taught_and_leaves_i
 def test_a_turn_that_does_harm_is_taken_back_and_ends_the_rounds(end):
     errors, turns, remarks = run(4, 2, [end], rounds=2, student_steps=0)
     assert errors == [4, 2] and len(turns) == 1
-    assert "round1_teacher: taken back" in remarks
+    assert "round1_teacher: rolled back" in remarks
 
 
 @pytest.mark.parametrize(("end", "kept", "words"), [(3.875, 3.9375, "mean"), (4.125, 4.0625, "mean"), (4.5, 4, "back")])
@@ -149,7 +149,7 @@ def test_where_validation_cannot_tell_the_mean_of_start_and_result_is_kept(end, 
 @pytest.mark.parametrize("end", [3.875, 4.125])
 def test_in_a_preset_a_turn_without_a_clear_gain_is_taken_back(end):
     errors, _, remarks = run(4, 2, [end], student_steps=0)
-    assert errors[0] == 4 and "taken back" in remarks
+    assert errors[0] == 4 and "rolled back" in remarks
 
 
 def test_one_architecture_hands_its_weights_on_and_all_turns_fill_the_time():
@@ -189,11 +189,11 @@ def test_the_result_is_averaged_with_the_start_unless_it_halves_the_score(turn, 
 @pytest.mark.parametrize(("camera", "end", "kept"), [("turns", 3.5, 3.75), ("travels", 3.5, 4), ("travels", 3, 3.5)])
 def test_on_a_drive_a_preset_must_gain_more(camera, end, kept):
     errors, _, remarks = run(4, 4, [end], student_steps=0, teacher_turn={"camera": camera})
-    assert errors[0] == pytest.approx(kept) and ("taken back" in remarks) == (kept == 4)
+    assert errors[0] == pytest.approx(kept) and ("rolled back" in remarks) == (kept == 4)
 
 
 @pytest.mark.parametrize(("end", "kept"), [(3.5, 4), (3, 3)])
 def test_if_the_mean_is_worse_a_preset_is_taken_back_unless_the_new_weights_are_far_ahead(end, kept):
     judge = SimpleNamespace(**vars(validation) | {"compared": lambda one, *_: ({end: end}.get(error(one), 4.01), 4)})
     errors, _, remarks = run(4, 4, [end], judge, student_steps=0)
-    assert errors[0] == kept and ("taken back" in remarks) == (kept == 4)
+    assert errors[0] == kept and ("rolled back" in remarks) == (kept == 4)

@@ -35,7 +35,7 @@ EARLIER = "started from (mdflow predict VIDEO --checkpoint run/checkpoints/start
         (figures(4, 2), "Training gained: ", f"from 4.000 to 2.000; use {RESULT}"),
         (figures(4, 2, to_preset=2), "Training gained: ", BEHIND),
         (figures(4, 2, to_preset=0.98), "Training gained: ", BEHIND),
-        (figures(0.3, 0.27), "Training gained little: ", f"use {RESULT}"),
+        (figures(0.3, 0.27), "Training changed little: ", f"use {RESULT}"),
         (figures(4, 3.9), "Training brought no clear gain: ", f"use {RESULT}"),
         (figures(0, 0, to_preset=1), "Training brought no clear gain: ", BEHIND),
         (figures(4, 5), "Training seems to have done harm: ", f"{EARLIER} The result is {RESULT}"),
@@ -51,7 +51,7 @@ def test_without_ground_truth_it_goes_by_validation_and_says_so(table, opening, 
 def test_a_run_from_the_default_that_gained_nothing_speaks_only_of_this_run():
     ending = FILE._replace(is_unchanged=True, was_refused=True, from_default=True)
     assert conclusion(figures(4, 4), ending) == (
-        "Training was taken back, since validation found no clear gain in this run: the network has the weights that "
+        "Training was rolled back, since validation found no clear gain in this run: the network has the weights that "
         f"it started with; use the default preset {DEFAULT}"
     )
     fast = conclusion(figures(4, 4), ending._replace(speed="fast"))
@@ -101,8 +101,8 @@ def test_a_method_with_less_true_error_is_the_one_to_use():
 def test_unchanged_weights_are_taken_back_only_if_trained_ones_were_refused():
     left_out = FILE._replace(is_unchanged=True)
     assert conclusion(figures(4, 4), left_out).startswith("Nothing was gained in this run: the network has the")
-    assert conclusion(figures(4, 4), left_out._replace(was_refused=True)).startswith("Training was taken back")
-    assert "taken back" not in conclusion(figures(4, 3.9), FILE._replace(was_refused=True))
+    assert conclusion(figures(4, 4), left_out._replace(was_refused=True)).startswith("Training was rolled back")
+    assert "rolled back" not in conclusion(figures(4, 3.9), FILE._replace(was_refused=True))
 
 
 def test_the_label_free_score_alone_proves_no_gain():

@@ -103,7 +103,7 @@ def test_the_sentence_knows_how_the_run_has_ended(report, tmp_path):
     (tmp_path / "checkpoints/refused_round1_student.safetensors").touch()
     assert "Nothing was gained" in report(trained=False)
     (tmp_path / "checkpoints/refused_round1_teacher.safetensors").touch()
-    assert "Training was taken back" in report(trained=False)
+    assert "Training was rolled back" in report(trained=False)
     assert "Training gained nothing of use" in report([NO_MOTION])
 
 
