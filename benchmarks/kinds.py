@@ -5,8 +5,9 @@
 
 FOLDER/KIND/SET are sets with ground truth, in any layout; the kind "blank" is made here. The baseline is the file
 core/weights/presets.mdflow of an earlier release. An error is a share of that of the baseline's `balanced`, and a time
-is a multiple of that of the baseline's preset of the same name. A student's column has its pseudo-labels as
-`distill` makes them, before the mask and without a drive's ground plane; its time is a multiple of `balanced`'s.
+is a multiple of that of the baseline's preset of the same name. A student has two columns: its own flow, and its
+pseudo-labels as `distill` makes them, before the mask and without a drive's ground plane. Their times are multiples
+of `balanced`'s.
 """
 
 import argparse
@@ -25,7 +26,7 @@ from mdflow.config import recipe_turns
 from mdflow.data.sample import Sample
 from mdflow.kernels.core_library import open_context
 from mdflow.labels.default_flow import WithDefault
-from mdflow.labels.sources import RefinedFlow
+from mdflow.labels.sources import OwnFlow, RefinedFlow
 from mdflow.reports.tables import text_table
 from mdflow.synthetic.recording import after_h264
 from teachers import load
@@ -86,12 +87,17 @@ def preset_in(file: Path, speed: str) -> Way:
     return lambda pair: context.compute([pair.image1, pair.image2], False)[0]
 
 
-def labels_by(student: str) -> Way:
-    """The pseudo-labels of a network, which is given as NAME[=FILE], with the options of a trained student."""
+def ways_of(student: str) -> dict[str, Way]:
+    """The own flow and the pseudo-labels of a network, which is given as NAME[=FILE], as a trained student has them."""
     name, file = name_and_checkpoint(student, None)
     options = recipe_turns("distill", "offline")["networks"].get(name, {}).get("trained", {}).get("student_options", {})
-    flow_of, default = RefinedFlow(load(name, file, **options), refiner=True), WithDefault()
-    return lambda pair: default.both_flows(pair.image1, pair.image2, flow_of(pair.image1, pair.image2))[1]
+    network = load(name, file, **options)
+    own, refined, default = OwnFlow(network), RefinedFlow(network, refiner=True), WithDefault()
+
+    def labels(pair: Sample) -> np.ndarray:
+        return default.both_flows(pair.image1, pair.image2, refined(pair.image1, pair.image2))[1]
+
+    return {student: lambda pair: own(pair.image1, pair.image2), f"{student}, labels": labels}
 
 
 def error_rows(sets: Sets, baseline: Way, ways: Sequence[Way]) -> Iterator[list[str]]:
@@ -125,7 +131,8 @@ def main(words: Sequence[str] | None = None) -> None:
     arguments = parser.parse_args(words)
     old, new = partial(preset_in, arguments.baseline), partial(preset_in, arguments.weights)
     ways = {speed: new(speed) for speed in arguments.speed or (() if arguments.student else SPEEDS)}
-    ways |= {student: labels_by(student) for student in arguments.student}
+    for student in arguments.student:
+        ways |= ways_of(student)
     rows = list(error_rows(sets_in(arguments.folder), old("balanced"), [*ways.values()]))
     pair = pairs_at(str(ROOT / "data" / "room_test"))[0]
     for size in TIMED_SIZES:
