@@ -1,4 +1,4 @@
-"""Write the tables and the curves of README.md, docs/results.md and benchmarks/README.md from results.yaml.
+"""Write the tables and the curves of the README and the manual from results.yaml.
 
     python -m benchmarks.results
 
@@ -23,7 +23,7 @@ Rows = Iterator[list[str]]
 
 ROOT = Path(__file__).parents[1]
 RECORDS, CURVES = Path(__file__).with_suffix(".yaml"), ROOT / "benchmarks" / "three_stages.png"
-PAGES = ROOT / "README.md", ROOT / "docs" / "results.md", ROOT / "benchmarks" / "README.md"
+PAGES = ROOT / "README.md", ROOT / "docs" / "results.md", ROOT / "docs" / "method.md", ROOT / "benchmarks" / "README.md"
 MARKED = re.compile(r"(<!-- benchmarks.results: (\w+) -->\n\n)(?:\|.*\n)+(?:\nMeasured at .*\n)?")
 HEADLINE = {  # by the names of benchmarks.head
     "DIS": "OpenCV's DIS (medium)",
@@ -33,13 +33,13 @@ HEADLINE = {  # by the names of benchmarks.head
 }
 SAMPLES = {"room_test": "sample camera", "drive_test": "sample dashcam"}  # by the folder of their test pairs
 CAMERAS = {  # by the names of benchmarks.cameras
-    "bridge": "lane: bridge",
-    "night-road": "lane: night",
-    "reflections": "lane: reflections",
-    "two-lane": "lane: forest",
-    "viaduct": "lane: viaduct",
-    "wet": "lane: wet",
-    "highway": "lane: highway",
+    "bridge": "dashcam: bridge",
+    "night-road": "dashcam: night",
+    "reflections": "dashcam: reflections",
+    "two-lane": "dashcam: forest",
+    "viaduct": "dashcam: viaduct",
+    "wet": "dashcam: wet",
+    "highway": "dashcam: highway",
     "kitti": "KITTI odometry",
     "kitti_2015": "KITTI-2015",
     "tum": "hand-held (TUM)",

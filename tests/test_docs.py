@@ -12,7 +12,7 @@ from mdflow.commands import VERBS, parser_of
 ROOT = Path(__file__).parents[1]
 PAGES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").glob("*.md")), *sorted(ROOT.glob("teachers/weights/*.md"))]
 PAGES += [ROOT / "data" / "README.md", ROOT / "benchmarks" / "README.md", ROOT / "mdflow/networks/weights/README.md"]
-PAGES += [ROOT / "scripts/make_weights/raft_in_training.md"]
+PAGES += [ROOT / "scripts/make_weights/raft_in_training.md", ROOT / "configs" / "README.md"]
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
 FLAG = re.compile(r"--[a-z][a-z0-9-]*")
 
@@ -80,7 +80,7 @@ def test_a_benchmark_can_be_imported(file):
 
 def test_the_manual_is_short():
     pages = [ROOT / "README.md", *(page for page in (ROOT / "docs").glob("*.md") if page.name != "settings.md")]
-    assert sum(len(page.read_text().split()) for page in pages) <= 9_500
+    assert sum(len(page.read_text().split()) for page in pages) <= 9_000
 
 
 def test_every_clip_of_the_shipped_recipes_has_its_source():

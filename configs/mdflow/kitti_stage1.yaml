@@ -1,4 +1,4 @@
-# MDFlow on KITTI, stage 1, for `mdflow pretrain` (Kong & Yang, TCSVT 2022). docs/networks.md has the commands.
+# MDFlow on KITTI, stage 1, for `mdflow pretrain` (Kong & Yang, TCSVT 2022). configs/README.md has the commands.
 # The authors report: KITTI-2015, EPE 3.02 on the training split and Fl-all 11.43 % on the test split.
 # Values marked `release` are from https://github.com/ltkong218/MDFlow; all others are this project's choice.
 # To follow the true error, which decides nothing, add: --judge kitti2015=KITTI

@@ -1,4 +1,4 @@
-# MDFlow on Sintel, stage 1, for `mdflow pretrain` (Kong & Yang, TCSVT 2022). docs/networks.md has the commands.
+# MDFlow on Sintel, stage 1, for `mdflow pretrain` (Kong & Yang, TCSVT 2022). configs/README.md has the commands.
 # The authors report: clean pass, EPE 2.53 on the training split and 4.73 on the test split.
 # Values marked `release` are from https://github.com/ltkong218/MDFlow; all others are this project's choice.
 # It trains on the frames of Sintel's labelled pairs, as the paper does, so measure it by evaluate and not by --judge.

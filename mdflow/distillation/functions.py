@@ -43,7 +43,7 @@ def pretrain(
 
         first = mdflow.pretrain("clips", "first", minutes=5, network="ladderflow")
 
-    Arguments and defaults are the flags of `mdflow pretrain` (docs/training.md). A module in place of a name is trained
+    Arguments and defaults are the flags of `mdflow pretrain` (docs/method.md). A module in place of a name is trained
     in place, and only fine-tuned if it has trained weights. `judge`: data sets with ground truth by name, only
     measured on. `settings`: those of docs/settings.md, such as {"loss.smooth1": 4} or ["data.workers=2"].
     Raises InputError for what cannot be used.

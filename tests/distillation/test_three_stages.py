@@ -1,4 +1,4 @@
-"""The commands of docs/networks.md for MDFlow's three stages, for two steps each on small official layouts."""
+"""The commands of configs/README.md for MDFlow's three stages, for two steps each on small official layouts."""
 
 import re
 import runpy
@@ -18,7 +18,7 @@ from mdflow.networks.checkpoint import read_network
 from mdflow.training.runs.history import read_metrics
 
 ROOT = Path(__file__).parents[2]
-COMMANDS = re.findall(r"^    python (scripts/.+)$", (ROOT / "docs/networks.md").read_text(), re.MULTILINE)
+COMMANDS = re.findall(r"^    python (scripts/.+)$", (ROOT / "configs/README.md").read_text(), re.MULTILINE)
 SHORT = "--steps 2 --batch-size 1 --size 64x64 --set data.frame=64x72 --set data.workers=0 --set score_pairs=1"
 READ = {
     "sintel": [f"sintel, split training, pass {one}, scene alley_1, 1 pair." for one in ("clean", "final")],
