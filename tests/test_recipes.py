@@ -62,7 +62,7 @@ def smaller(recipe: Path) -> dict[str, object]:
 
 def test_the_page_names_every_recipe_with_its_family():
     """A recipe that is gone would otherwise only make fewer tests. The table writes `raft_*` for RAFT's family."""
-    section = (CONFIGS.parent / "docs" / "networks.md").read_text().partition("### Other papers")[2]
+    section = (CONFIGS / "README.md").read_text().partition("## Other papers")[2]
     named = re.findall(r"`([\w*]+)`", " ".join(re.findall(r"([^|]+)\|$", section, re.MULTILINE)))
     found = {name: fnmatch.filter([recipe.stem for recipe in RECIPES], name) for name in named}
     assert [name for name, recipes in found.items() if not recipes] == []
