@@ -54,8 +54,10 @@ def _end_of_boxes(ends: dict[bytes, int], size: int) -> int:
         return 0
     end = max(ends.get(kind, 0) for kind in (b"moov", b"moof", b"mdat"))
     if b"moof" in ends and b"mfra" not in ends:
-        lacks_data, has_torn_header = ends.get(b"mdat", 0) in range(1, ends[b"moof"]), size - end in range(1, HEADER)
-        if lacks_data or has_torn_header or bytes(4) in ends:  # zeros stand in place of the next fragment
+        lacks_data = 0 < ends.get(b"mdat", 0) < ends[b"moof"]
+        has_torn_header = 0 < size - end < HEADER
+        has_zeros = bytes(4) in ends  # in place of the next fragment
+        if lacks_data or has_torn_header or has_zeros:
             return size + 1
     may_go_on = b"moof" in ends or not ends.get(b"mdat")
     return 0 if may_go_on and end <= size else end
