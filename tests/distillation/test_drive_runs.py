@@ -122,7 +122,7 @@ def test_a_dry_run_prints_the_plan_that_a_drive_runs_and_writes_nothing(monkeypa
 @pytest.mark.parametrize(
     ("ratios", "share"), [([0.4], 1), ([1, 1], 0.5), ([2, 2], 0)], ids=["kept", "averaged", "rolled back"]
 )
-def test_a_turn_that_is_taken_back_leaves_the_start_and_any_other_holds_less_still(start, ratios, share, monkeypatch):
+def test_a_turn_that_is_rolled_back_leaves_the_start_and_any_other_holds_less_still(start, ratios, share, monkeypatch):
     clip((128, 72), 4)
     figures, starts, take = iter(ratios), [], method.take
 
