@@ -2,12 +2,14 @@
 
     python -m benchmarks.kinds FOLDER --baseline OLD.mdflow [--speed SPEED ...] [--weights NEW.mdflow]
     python -m benchmarks.kinds FOLDER --baseline OLD.mdflow --student NAME[=FILE] ...
+    python -m benchmarks.kinds FOLDER --baseline OLD.mdflow --confidence [--speed SPEED ...]
 
 FOLDER/KIND/SET are sets with ground truth, in any layout; the kind "blank" is made here. The baseline is the file
 core/weights/presets.mdflow of an earlier release. An error is a share of that of the baseline's `balanced`, and a time
 is a multiple of that of the baseline's preset of the same name. A student has two columns: its own flow, and its
 pseudo-labels as `distill` makes them, before the mask and without a drive's ground plane. Their times are multiples
-of `balanced`'s.
+of `balanced`'s. With --confidence a cell has two percentages: of the vectors above 0.9 those that are right within a
+pixel, and of all vectors those above 0.9. Each pair counts alike.
 """
 
 import argparse
@@ -27,6 +29,8 @@ from mdflow.data.sample import Sample
 from mdflow.kernels.core_library import open_context
 from mdflow.labels.default_flow import WithDefault
 from mdflow.labels.sources import OwnFlow, RefinedFlow
+from mdflow.ops.arrays import length
+from mdflow.ops.confidence import RIGHT_WITHIN
 from mdflow.reports.tables import text_table
 from mdflow.synthetic.recording import after_h264
 from teachers import load
@@ -36,6 +40,7 @@ SPEEDS = "fastest", "fast", "balanced", "best"
 Way = Callable[[Sample], np.ndarray]
 Sets = Mapping[str, Mapping[str, Sequence[Sample]]]  # by kind, and then by name
 BLANK_SIZE, BLANK_PAIRS = (360, 640), 4
+SURE = 0.9  # the confidence above which the manual keeps a vector
 TIMED_SIZES, ROUNDS = ((360, 640), (1080, 1920)), 7
 
 
@@ -109,6 +114,22 @@ def error_rows(sets: Sets, baseline: Way, ways: Sequence[Way]) -> Iterator[list[
             yield [kind, name, *(f"{one:.2f}" for one in row)]
 
 
+def confidence_rows(sets: Sets, files: Sequence[Path], speeds: Sequence[str]) -> Iterator[list[str]]:
+    """For each set and then its whole kind, how many of each file's sure vectors are right, and how many are sure."""
+    contexts = [open_context(file, preset=speed) for speed in speeds for file in files]
+
+    def shares(pair: Sample) -> Iterator[tuple[float, float]]:
+        for context in contexts:
+            flow, confidence = context.compute([pair.image1, pair.image2], False, ["flow", "confidence"])
+            sure, right = confidence[pair.known1] > SURE, length(flow - pair.flow12)[pair.known1] < RIGHT_WITHIN
+            yield (sure & right).mean(), sure.mean()
+
+    for kind, own in sets.items():
+        means = np.array([np.mean([list(shares(pair)) for pair in pairs], 0) for pairs in own.values()])
+        for name, row in zip([*own, "all"], [*means, means.mean(0)], strict=True):
+            yield [kind, name, *(f"{right / sure:.0%} of {sure:.0%}" if sure else "-" for right, sure in row)]
+
+
 def time_ratio(pair: Sample, size: tuple[int, int], ways: Sequence[Way]) -> float:
     """The least processor time of the second way by that of the first, on the pair at a size. They take turns."""
     pair, seconds = Sample("", *(cv2.resize(image, size[::-1]) for image in (pair.image1, pair.image2))), []
@@ -128,7 +149,14 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--weights", type=Path, default=ROOT / "core" / "weights" / "presets.mdflow", metavar="FILE")
     parser.add_argument("--speed", action="append", choices=SPEEDS, help="may be repeated (default: all)")
     parser.add_argument("--student", action="append", default=[], metavar="NAME[=FILE]", help="may be repeated")
+    parser.add_argument("--confidence", action="store_true", help="measure the confidence in place of the error")
     arguments = parser.parse_args(words)
+    if arguments.confidence:
+        speeds = arguments.speed or SPEEDS
+        found = confidence_rows(sets_in(arguments.folder), [arguments.baseline, arguments.weights], speeds)
+        heads = [head for speed in speeds for head in (f"{speed}, baseline", speed)]
+        print(text_table(["kind", "set", *heads], list(found), 2))
+        return
     old, new = partial(preset_in, arguments.baseline), partial(preset_in, arguments.weights)
     ways = {speed: new(speed) for speed in arguments.speed or (() if arguments.student else SPEEDS)}
     for student in arguments.student:

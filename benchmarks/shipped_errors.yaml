@@ -14,7 +14,7 @@ alone:
     sintel_clean: 4.5833
     sintel_final: 20.676
   sha256:
-    mdflow/inference/weights/stages.safetensors: d0448cad07b00f0c11244b5ccb9be5a4d79244360faca30fef244bf03c9e357f
+    mdflow/inference/weights/stages.safetensors: 5929535b76c1746900c5ae413dc548365787b8391f9219909ecde1994653ed29
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 balanced:
   epe:
@@ -31,7 +31,7 @@ balanced:
     sintel_clean: 3.6155
     sintel_final: 17.6089
   sha256:
-    mdflow/inference/weights/stages.safetensors: d0448cad07b00f0c11244b5ccb9be5a4d79244360faca30fef244bf03c9e357f
+    mdflow/inference/weights/stages.safetensors: 5929535b76c1746900c5ae413dc548365787b8391f9219909ecde1994653ed29
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 best:
   epe:
@@ -49,7 +49,7 @@ best:
     sintel_final: 17.7295
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
-    mdflow/inference/weights/stages.safetensors: d0448cad07b00f0c11244b5ccb9be5a4d79244360faca30fef244bf03c9e357f
+    mdflow/inference/weights/stages.safetensors: 5929535b76c1746900c5ae413dc548365787b8391f9219909ecde1994653ed29
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 dis:
   epe:
@@ -81,7 +81,7 @@ fast:
     sintel_clean: 3.6221
     sintel_final: 18.1861
   sha256:
-    mdflow/inference/weights/stages.safetensors: d0448cad07b00f0c11244b5ccb9be5a4d79244360faca30fef244bf03c9e357f
+    mdflow/inference/weights/stages.safetensors: 5929535b76c1746900c5ae413dc548365787b8391f9219909ecde1994653ed29
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 fastest:
   epe:
@@ -98,7 +98,7 @@ fastest:
     sintel_clean: 4.2641
     sintel_final: 19.0227
   sha256:
-    mdflow/inference/weights/stages.safetensors: d0448cad07b00f0c11244b5ccb9be5a4d79244360faca30fef244bf03c9e357f
+    mdflow/inference/weights/stages.safetensors: 5929535b76c1746900c5ae413dc548365787b8391f9219909ecde1994653ed29
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 fastflownet:
   epe:

@@ -109,7 +109,7 @@ Model with_flags(Model model, size_t flags)
 Model with_background(Model model, int background)
 {
     for (Step &step : model.steps)
-        step.without_zero = background == MDFLOW_MOVING && step.last_step && step.last_step->confidence.weights;
+        step.without_zero = background == MDFLOW_MOVING && step.last_step && !step.last_step->confidence.empty();
     return model;
 }
 

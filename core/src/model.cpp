@@ -19,7 +19,7 @@ namespace mdflow {
 namespace {
 
 constexpr char MAGIC[] = "MDFLOW\r\n";
-constexpr int VERSION = 8, NAME = 16;
+constexpr int VERSION = 9, NAME = 16;
 constexpr size_t HEADER = 20, LARGEST_FILE = 64 << 20;
 
 template <class... Values> Failure bad(const char *format, Values... values)
@@ -170,7 +170,8 @@ size_t read_settings(Reader &file, Step &step)
             return FastFlowNet::parameters();
         case LAST_STEP:
             require(step.cell >= 8 && step.cell <= 32, "the last step's cells have not 8, 16 or 32 pixels");
-            return LastStepNetwork::parameters(file.version > 7 && file.within(0, 1, "the mark of the confidence"));
+            return LastStepNetwork::parameters(
+                file.version < 8 ? 0 : file.within(0, file.version < 9 ? 1 : 2, "the confidence's layers"));
         case STILL: return 8;
         case BACKWARD:
         case CAMERA_STEP:
@@ -233,7 +234,7 @@ std::vector<Step> read_plan(Reader &file, const std::vector<Array> &arrays, bool
     std::vector<Step> steps(file.within(1, 128, "a count of steps"));
     std::map<int, std::shared_ptr<const Network>> networks;
     for (Step &step : steps) {
-        constexpr Kind LAST_KINDS[VERSION] = {MEET, MEET, STILL, STILL, CAMERA_STEP, PYRAMID, LAST_STEP, BACKWARD};
+        constexpr Kind LAST_KINDS[VERSION] = {MEET, MEET, STILL, STILL, CAMERA_STEP, PYRAMID, LAST_STEP, BACKWARD, BACKWARD};
         step.kind = Kind(file.within<int>(INITIAL, LAST_KINDS[file.version - 1], "a kind of step"));
         step.cell = file.within(1, COARSEST, "a cell");
         require((step.cell & (step.cell - 1)) == 0, "a cell is no power of two");

@@ -22,7 +22,7 @@
 // A head may then end with a LAST_STEP on cells of 8, behind all its other steps.
 // From version 8 on, a preset may have a BACKWARD, a LAST_STEP on cells of 32, and these further settings:
 //     SHRUNK: normalize, activate_costs, preprocessing and replicate of FastFlowNet::Options
-//     LAST_STEP: the mark of a layer for the confidence
+//     LAST_STEP: its layers for the confidence, 0 or 1; from version 9 on also 2
 // Where its SHRUNK shrinks small frames less, the cells of the steps behind it are then smaller by as much.
 
 #pragma once

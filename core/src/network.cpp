@@ -129,14 +129,17 @@ std::vector<FloatLayer> float_layers(const std::vector<Shape> &shapes, const flo
     return table;
 }
 
-std::vector<Shape> last_step_shapes(bool with_confidence)
+std::vector<Shape> last_step_shapes(int confidence_layers)
 {
     constexpr int SIZES[][2] = {
         {16, LAST_STEP_INPUTS}, {32, 16}, {32, 32}, {32, 32}, {32, 64}, {32, 32}, {16, 48}, {32, 64}, {32, 64},
         {CANDIDATES, 16}};  // outputs and inputs
     std::vector<Shape> shapes;
     for (const auto &size : SIZES) shapes.push_back({size[0], size[1], 3, 1, 1});
-    if (with_confidence) shapes.push_back({CONFIDENCES, 16, 3, 1, 1});
+    if (confidence_layers == 1) shapes.push_back({3, 16, 3, 1, 1});
+    if (confidence_layers == 2)
+        shapes.insert(shapes.end(),
+                      {{32, 16 + LAST_STEP_INPUTS + COARSE_SUPPORT, 3, 1, 1}, {FINE_SUPPORT + 1, 32, 3, 1, 1}});
     return shapes;
 }
 
@@ -156,15 +159,15 @@ FastFlowNet::FastFlowNet(const std::vector<float> &parameters)
     std::memcpy(upsamplings, &parameters[parameters_of(shapes)], sizeof upsamplings);
 }
 
-size_t LastStepNetwork::parameters(bool with_confidence) { return parameters_of(last_step_shapes(with_confidence)); }
+size_t LastStepNetwork::parameters(int confidence_layers) { return parameters_of(last_step_shapes(confidence_layers)); }
 
 LastStepNetwork::LastStepNetwork(const std::vector<float> &parameters)
 {
-    const bool with_confidence = parameters.size() > LastStepNetwork::parameters(false);
-    const std::vector<FloatLayer> table = float_layers(last_step_shapes(with_confidence), parameters.data(), numbers);
+    const int confidence_layers = (parameters.size() > this->parameters(0)) + (parameters.size() > this->parameters(1));
+    const std::vector<FloatLayer> table = float_layers(last_step_shapes(confidence_layers), parameters.data(), numbers);
     std::copy_n(&table[0], LEVELS, down), std::copy_n(&table[LEVELS], 2, whole);
     std::copy_n(&table[LEVELS + 2], LEVELS - 1, up), last = table[2 * LEVELS + 1];
-    if (with_confidence) confidence = table.back();
+    confidence.assign(table.end() - confidence_layers, table.end());
 }
 
 size_t Network::parameters()

@@ -12,7 +12,8 @@ constexpr int PANEL = 16;         // outputs whose sums stay in registers
 constexpr float LARGEST = 16383;  // of a map in whole numbers
 constexpr int HIDDEN = 48;        // channels of the decoder's state
 constexpr int MIXES = 9 * 4;      // of the upsampling: 3x3 neighbours for each of 2x2 pixels
-constexpr int LAST_STEP_INPUTS = 32, CANDIDATES = 4, CONFIDENCES = 3;
+constexpr int LAST_STEP_INPUTS = 32, CANDIDATES = 4;
+constexpr int FINE_SUPPORT = 4, COARSE_SUPPORT = 16;  // planes of pipeline/confidence.h
 
 struct Layer {
     const int16_t *weights;                         // (panels, lines, side, inputs / 2, PANEL, 2)
@@ -86,9 +87,9 @@ class LastStepNetwork {
   public:
     static constexpr int LEVELS = 4;
     FloatLayer down[LEVELS], whole[2], up[LEVELS - 1], last;
-    FloatLayer confidence{};  // not every one has it
+    std::vector<FloatLayer> confidence;  // up to two layers
 
-    static size_t parameters(bool with_confidence);
+    static size_t parameters(int confidence_layers);
     // As LadderFlow's, in the order of the members.
     explicit LastStepNetwork(const std::vector<float> &parameters);
     LastStepNetwork(const LastStepNetwork &) = delete;

@@ -41,8 +41,8 @@ void weights()
     CHECK(refused({nullptr, nullptr, bytes.data(), 1000}, MDFLOW_BAD_WEIGHTS, "1000 bytes of"));
     bytes[5000]++;
     CHECK(refused({nullptr, nullptr, bytes.data(), bytes.size()}, MDFLOW_BAD_WEIGHTS, "damaged"));
-    bytes[8] = 9;
-    CHECK(refused({nullptr, nullptr, bytes.data(), bytes.size()}, MDFLOW_BAD_WEIGHTS, "version 9"));
+    bytes[8] = 10;
+    CHECK(refused({nullptr, nullptr, bytes.data(), bytes.size()}, MDFLOW_BAD_WEIGHTS, "version 10"));
 }
 
 void bad_frames()

@@ -62,7 +62,7 @@ STEP step_last(const uint8_t *image1, const uint8_t *image2, const float *refine
 {
     return on(threads, [&] {
         Frame one = frame_of(image1, height, width), two = frame_of(image2, height, width);
-        const LastStepNetwork network({weights, weights + LastStepNetwork::parameters(false)});
+        const LastStepNetwork network({weights, weights + LastStepNetwork::parameters(0)});
         const Grid found =
             last_step(network, one, two, grid_of(refined, one, refined_cell), grid_of(first, one, cell), takes_camera);
         std::copy(found[0], found[2], result);

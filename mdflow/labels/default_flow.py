@@ -18,7 +18,7 @@ from mdflow.ops.arrays import length
 from mdflow.ops.last_step_evidence import CELL
 from mdflow.stored.shipped import PRESET_NETWORK
 
-SURE, DIFFERENT = 0.4, 0.5  # the default's flow stays from this confidence on, where the other is so many pixels off
+SURE, DIFFERENT = 0.25, 0.5  # the default's flow stays from this confidence on, where the other is so many pixels off
 APART, APART_SHARE = 1.0, 0.2  # a label was replaced if it moved by so many pixels, plus this share of its new length
 NARROWEST = 17  # pixels a side of a replaced area; along motion boundaries any two flows differ
 LEAST = 0.02  # share of a frame, below which such areas count as none

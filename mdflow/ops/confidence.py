@@ -2,9 +2,9 @@
 
 A logistic regression on what tells a wrong vector without labels: how far the backward flow misses the start, and how
 unlike the pixels are that the flow joins. It was fitted on synthetic scenes without drives, to the refiner in
-inference/weights/0.1 (`python -m benchmarks.reliability --fit`); benchmarks/README.md says how well it holds for the
-default preset. core/src/pipeline/reliability.h has the same coefficients. What gives the same flow whatever the
-frames show agrees with itself, and is trusted too much.
+inference/weights/0.1 (`python -m benchmarks.reliability --fit`); a preset has learned a confidence of its own.
+core/src/pipeline/reliability.h has the same coefficients. What gives the same flow whatever the frames show agrees
+with itself, and is trusted too much.
 """
 
 import numpy as np

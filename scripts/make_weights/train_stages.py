@@ -1,16 +1,15 @@
 """Train what follows the default's FastFlowNet: the candidate fusion, the head, the last step, and the confidence.
 
-python -m scripts.make_weights.train_stages FOLDER --network FILE --videos CLIP... [--minutes FUSION HEAD LAST]
+python -m scripts.make_weights.train_stages FOLDER --network FILE --videos CLIP... [--minutes A B C D]
 
-Each learns from what the stages before it make of a pair, and goes on from its shipped weights. FOLDER gets
+Each learns from what the stages before it make of a pair. All but the confidence go on from their weights. FOLDER gets
 fastflownet_default.safetensors and stages.safetensors, which replace the shipped files of those names. It keeps the
 scenes and what was learned, so after a stop give 0 minutes to the stages that are done.
-The confidence is fitted last, and always.
 """
 
 import argparse
 from collections.abc import Iterator, Sequence
-from itertools import chain, cycle
+from itertools import cycle
 from pathlib import Path
 from typing import NamedTuple, cast
 
@@ -44,7 +43,7 @@ from scripts.make_weights.stages.scenes import list_kinds, scenes
 from teachers import load
 
 SHARES = {"balanced": 0.66, "fast": 0.22, "fastest": 0.12}  # of the pairs
-CONFIDENCES = 3  # logits: for the last step's cells of 8, of 16 and of 32 pixels; as in core/src/network.h
+CONFIDENCES = 3  # logits that learn along with the last step: for its cells of 8, of 16 and of 32 pixels
 NEW_FUSION, NEW_LAST = 0.4, 0.35  # the shares of the trained weights in the fusion and the last step that are kept
 FUSION_FACTORS = {"waiting": 8}  # on the loss of a kind of pair; without it a standing road moves with a crossing car
 CROPS, PAIRS = 3, 4  # of a batch for the head, and for the last step
@@ -104,9 +103,7 @@ def train_head(head: Head, inputs: Inputs, minutes: float, rng: np.random.Genera
     head.half().float().requires_grad_(False)
 
 
-def train_last_step(
-    step: LastStep, inputs: Inputs, confidence_weights: np.ndarray, minutes: float, rng: np.random.Generator
-) -> None:
+def train_last_step(step: LastStep, inputs: Inputs, minutes: float, rng: np.random.Generator) -> None:
     """Train the last step. A layer for the confidence learns along with it, so that its features serve that too.
 
     The step keeps a mix of its new and old weights. The new ones alone let noise move, and blur particles.
@@ -116,7 +113,7 @@ def train_last_step(
         for grids, truth, weight in inputs
     ]
     layer = Layer(WIDTHS[0], CONFIDENCES, slope=1)
-    torch.nn.utils.vector_to_parameters(torch.tensor(confidence_weights).float(), layer.parameters())
+    torch.nn.init.zeros_(layer.weight)
 
     def loss_of(example: last_step.Example, logit: int) -> Tensor:
         example = example.mirrored() if rng.random() < 0.5 else example
@@ -137,11 +134,11 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("folder", type=Path)
     parser.add_argument("--network", type=Path, required=True, metavar="FILE", help="a FastFlowNet for shrunk frames")
     parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP", help="for textures")
-    parser.add_argument("--pairs", type=int, default=1936, help="each takes 4 MB of disk and 6 MB of memory")
-    parser.add_argument("--minutes", type=float, nargs=3, default=(2, 14, 7), help="of processor time for each stage")
+    parser.add_argument("--pairs", type=int, default=1936, help="each takes 4 MB of disk")
+    parser.add_argument("--minutes", type=float, nargs=4, default=(2, 14, 7, 3), help="of processor time, for each")
     parser.add_argument("--seed", type=int, default=31)
     arguments = parser.parse_args(words)
-    folder, (fusion_minutes, head_minutes, last_minutes) = arguments.folder, arguments.minutes
+    folder, (fusion_minutes, head_minutes, last_minutes, confidence_minutes) = arguments.folder, arguments.minutes
     if not (folder / "textures").exists():
         video_textures.main([str(folder / "textures"), *map(str, arguments.videos)])
     model_file, stages_file = folder / PRESET_NETWORK.name, folder / PRESET_STAGES.name
@@ -155,9 +152,13 @@ def main(words: Sequence[str] | None = None) -> None:
         weights = stage_weights(head, stored[FUSION], np.concatenate([last.packed(), stored[CONFIDENCE]]))
         return StageInputs(network, weights, name)
 
+    def read_lessons() -> Iterator[Lesson]:
+        presets = np.random.default_rng([arguments.seed, 1])  # a pair has the same preset for every stage
+        return (make_lesson(pair, presets) for pair in scenes(source, folder / "scenes"))
+
     def compute_inputs(name: str) -> Inputs:
         inputs_of = make_inputs(name)
-        return ((inputs_of(speed, images), truth, weight) for speed, images, truth, weight in lessons)
+        return ((inputs_of(speed, images), truth, weight) for speed, images, truth, weight in read_lessons())
 
     def write() -> None:
         save_network(model_file, network, half=True)
@@ -166,7 +167,6 @@ def main(words: Sequence[str] | None = None) -> None:
     torch.manual_seed(arguments.seed)
     rng = np.random.default_rng(arguments.seed)
     source = Scenes(folder / "textures", arguments.seed, arguments.pairs)
-    lessons = [make_lesson(pair, rng) for pair in scenes(source, folder / "scenes")]
     if fusion_minutes:
         stored[FUSION] = train_fusion(compute_inputs(FUSION), stored[FUSION], fusion_minutes, rng)
         write()
@@ -174,11 +174,12 @@ def main(words: Sequence[str] | None = None) -> None:
         train_head(head, compute_inputs("head/0"), head_minutes, rng)
         write()
     if last_minutes:
-        train_last_step(last, compute_inputs(LAST), stored[CONFIDENCE], last_minutes, rng)
+        train_last_step(last, compute_inputs(LAST), last_minutes, rng)
         write()
-    sample = confidence.Sampler(last, make_inputs(LAST), rng)
-    examples = (sample(images, truth.astype(np.float32), weight > 0) for _, images, truth, weight in lessons)
-    stored[CONFIDENCE] = confidence.fit_layer([*chain(*examples)])
+    if confidence_minutes:
+        sample = confidence.Sampler(last, make_inputs(LAST), rng)
+        examples = [one for _, images, truth, weight in read_lessons() for one in sample(images, truth, weight)]
+        stored[CONFIDENCE] = confidence.train_confidence(examples, confidence_minutes, rng)
     write()
     print(f"Wrote {model_file} and {stages_file}.")
 

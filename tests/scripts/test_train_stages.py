@@ -25,7 +25,7 @@ DATA = Path(__file__).parents[2] / "data"
 def test_each_stage_goes_on_from_its_shipped_weights(tmp_path, monkeypatch):
     monkeypatch.setattr(train_stages, "Scenes", partial(train_stages.Scenes, texture_count=4))
     monkeypatch.setattr("scripts.make_weights.stages.scenes.KINDS", {"noisy": 1, "flight": 1, "dots": 1, "world": 1})
-    flags = f"--network {PRESET_NETWORK} --videos {DATA / 'room.mp4'} --pairs 4 --minutes 0.002 0.005 0.005"
+    flags = f"--network {PRESET_NETWORK} --videos {DATA / 'room.mp4'} --pairs 4 --minutes 0.002 0.005 0.005 0.002"
     train_stages.main([str(tmp_path), *flags.split()])
     old, new = (load("fastflownet", file).state_dict() for file in (PRESET_NETWORK, tmp_path / PRESET_NETWORK.name))
     changed = {key: float((old[key] - new[key]).abs().max()) for key in old if not old[key].equal(new[key])}

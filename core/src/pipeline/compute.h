@@ -3,6 +3,7 @@
 #pragma once
 
 #include "ambiguities.h"
+#include "confidence.h"
 #include "lighting.h"
 #include "refiner.h"
 #include "reliability.h"
@@ -30,8 +31,9 @@ inline bool preset(const Request &request, Frame &one, Frame &two, float *result
     follow_outlines(from.whole(), to.whole(), from.pixels(8), result);
     hold_overlays(one.whole(), two.whole(), result);
     (request.still_background ? still_background : moving_background)(one.whole(), two.whole(), result);
-    if (refiner.confidence.planes) give_values(refiner.confidence, one.height, one.width, confidence);
-    return refiner.confidence.planes;
+    if (!refiner.seen.network) return false;
+    give_values(learned_confidence(refiner.seen, from, to, result), one.height, one.width, confidence);
+    return true;
 }
 
 // The outputs of one direction. Its flow is computed when it is first asked for.

@@ -72,27 +72,26 @@ inline Map last_features(const LastStepNetwork &network, const Grid &evidence)
     return map;
 }
 
-// On cells of a size, the chance that a flow is right within a pixel. Cells of 8, 16 and more pixels have a logit each.
-inline Grid chances_of(const Map &logits, int cell)
-{
-    return Grid(1, logits.height, logits.width, cell).filled(20, [&, which = std::min(cell / 16, 2)](int, int y, float *to) {
-        for (int x = 0; x < logits.width; x++) to[x] = 1 / (1 + std::exp(-within(logits.at(y, x)[which], -30, 30)));
-    });
-}
+// What a last step has seen, from which confidence.h goes on.
+struct LastStepView {
+    const LastStepNetwork *network = nullptr;
+    Grid evidence;
+    Map features;
+};
 
 // The `refined` flow, whose cells are a quarter of the `first` flow's or finer, after the step.
-// A `confidence` that is not null gets that of `chances_of`, if the step has learned it and the frames are not too small.
+// A `seen` that is not null is filled, if the step has learned a confidence and the frames are not too small.
 inline Grid last_step(const LastStepNetwork &network, Frame &one, Frame &two, const Grid &refined, const Grid &first,
-                      bool takes_camera, bool takes_zero = true, Grid *confidence = nullptr)
+                      bool takes_camera, bool takes_zero = true, LastStepView *seen = nullptr)
 {
     constexpr float LEAST_SHARE = 0.005f;  // a candidate with less has none, so an exact refined flow stays exact
     Grid half = refined;
     while (4 * half.cell < first.cell) half = coarser(half);
     if (std::min(half.rows, half.columns) < LastStepEvidence::FEWEST) return refined;
     const LastStepEvidence evidence(one, two, half, first);
-    const Map features = last_features(network, evidence.planes), logits = convolved(network.last, features, 1);
-    if (confidence && network.confidence.weights)
-        *confidence = chances_of(convolved(network.confidence, features, 1), first.cell);
+    Map features = last_features(network, evidence.planes);
+    const Map logits = convolved(network.last, features, 1);
+    if (seen && !network.confidence.empty()) *seen = {&network, evidence.planes, std::move(features)};
     const Grid taken(3, first.rows, first.columns, first.cell);
     for (Index start = 0, count = taken.cells(); start < count; start += LANES) {
         const int lanes = int(std::min<Index>(LANES, count - start));

@@ -10,13 +10,26 @@
 namespace mdflow {
 namespace {
 
-// The means of (2 reach + 1) x (2 reach + 1) cells; the border is repeated.
-template <int reach> Grid box_mean(const Grid &grid)
+// The natural logarithm, straight between powers of two.
+INLINED float logarithm(float value) { return 0.69314718f * (read<int32_t>(&value) * 0x1p-23f - 127); }
+
+// As `bilinear`, of a plane of 2x2 cells or more, in a form that the compiler turns into vector instructions.
+INLINED float between_cells(const float *plane, int rows, int columns, float y, float x)
 {
-    const Grid result(grid.planes, grid.rows, grid.columns, grid.cell);
+    const float column = within(x, 0, columns - 1), row = within(y, 0, rows - 1);
+    const int left = std::min(int(column), columns - 2), top = std::min(int(row), rows - 2), at = top * columns + left;
+    const float above = plane[at] + (column - left) * (plane[at + 1] - plane[at]);
+    const float under = plane[at + columns] + (column - left) * (plane[at + columns + 1] - plane[at + columns]);
+    return above + (row - top) * (under - above);
+}
+
+// The means of (2 reach + 1) x (2 reach + 1) cells, of all planes or the first so many; the border is repeated.
+template <int reach> Grid box_mean(const Grid &grid, int planes = 0)
+{
+    const Grid result(planes ? planes : grid.planes, grid.rows, grid.columns, grid.cell);
     const Buffer<float> line(grid.columns + 2 * reach);
     float *__restrict sums = &line[reach];
-    for (int plane = 0; plane < grid.planes; plane++)
+    for (int plane = 0; plane < result.planes; plane++)
         for (int y = 0, columns = grid.columns; y < grid.rows; y++) {
             std::fill_n(sums, columns, 0);
             for (int down = -reach; down <= reach; down++) {
@@ -42,8 +55,6 @@ class LastStepEvidence {
     const Index count = Index(rows) * columns;
     int filled = 0;  // planes
 
-    // The natural logarithm, straight between powers of two.
-    static INLINED float logarithm(float value) { return 0.69314718f * (read<int32_t>(&value) * 0x1p-23f - 127); }
     static INLINED float squashed(float value) { return value / (1 + std::abs(value)); }
 
     template <class Value> const float *add(Value value)
@@ -113,14 +124,8 @@ class LastStepEvidence {
             const float *u = half.row(0, y), *v = half.row(1, y), *own = gray1 + Index(y) * width;
             const float *next_u = half.row(0, std::min(y + 1, height - 1)),
                         *next_v = half.row(1, std::min(y + 1, height - 1));
-            for (int x = 0; plane == 0 && x < width; x++) {
-                const float column = within(x + u[x], 0, width - 1), row = within(y + v[x], 0, height - 1);
-                const int left = std::min(int(column), width - 2), top = std::min(int(row), height - 2),
-                          at = top * width + left;
-                const float above = gray2[at] + (column - left) * (gray2[at + 1] - gray2[at]);
-                const float under = gray2[at + width] + (column - left) * (gray2[at + width + 1] - gray2[at + width]);
-                to[x] = std::abs(own[x] - (above + (row - top) * (under - above)));
-            }
+            for (int x = 0; plane == 0 && x < width; x++)
+                to[x] = std::abs(own[x] - between_cells(gray2, height, width, y + v[x], x + u[x]));
             for (int x = 0; plane == 1 && x < width; x++) to[x] = std::abs(own[x] - gray2[Index(y) * width + x]);
             if (plane < 2) return;
             for (int x = 0; x < width - 1; x++) to[x] = std::abs(next_u[x + 1] - u[x]) + std::abs(next_v[x + 1] - v[x]);

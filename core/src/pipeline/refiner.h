@@ -141,7 +141,7 @@ class Refiner {
     }
 
   public:
-    Grid confidence;  // from a last step that has learned it
+    LastStepView seen;  // by a last step that has learned a confidence, if that is wanted
 
     Refiner(const Step &first_step, Frame &one, Frame &two, const Grid &start)
         : one(one), two(two), first_step(first_step), flow(start), earlier(start), network(start), unrefined(start)
@@ -175,7 +175,7 @@ class Refiner {
             const int cell = last_cell(step);
             const Grid refined = on(std::min(flow.cell, cell / 4), flow);
             earlier = flow, flow = last_step(*step.last_step, one, two, refined, on(cell, unrefined), takes_camera,
-                                             !step.without_zero, wants_confidence ? &confidence : nullptr);
+                                             !step.without_zero, wants_confidence ? &seen : nullptr);
             return;
         }
         const int cell = cell_for(step.cell);

@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 3c8e2f16fec17d9bf1cd924fc37d732d4a951ac6a735a4e145d59211df782e3b
+// Sources: 8d8c4189c059c39af0248a74928e8b08ef9e3ce5bb8f02262592924b51f926ae

@@ -16,6 +16,7 @@ MAGIC = b"MDFLOW\r\n"
 HEADER = len(MAGIC) + 12  # bytes
 # The versions of the format that added a setting to a kind of step.
 WITH_PLANES, WITH_BINNING, WITH_SEEN_SIDE, ONE_MODEL = 2, 4, 6, 8
+WITH_SUPPORT = 9  # the version that allows a second layer for the confidence
 
 
 class Kind(IntEnum):

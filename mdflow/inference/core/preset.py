@@ -10,7 +10,7 @@ import torch
 from safetensors.numpy import load_file
 
 from mdflow.inference.core.fastflownet import marks_of, options_of, state_of
-from mdflow.inference.core.plan import ONE_MODEL, WITH_PLANES, Kind, PackedStep, Plan, wholes
+from mdflow.inference.core.plan import ONE_MODEL, WITH_PLANES, WITH_SUPPORT, Kind, PackedStep, Plan, wholes
 from mdflow.inference.presets import PRESETS, SHRINK
 from mdflow.inference.refiner import plans
 from mdflow.inference.refiner.stored import Refiner, Weights
@@ -22,7 +22,7 @@ from mdflow.networks.head import HEAD
 from mdflow.stored.fastflownet import network_weights
 from mdflow.stored.shipped import PRESET_LADDERFLOW, PRESET_NETWORK, PRESET_STAGES
 
-CONFIDENCE = "confidence"  # in PRESET_STAGES, the layer that the last step has beside its own last one
+CONFIDENCE = "confidence"  # in PRESET_STAGES, the two layers of core/src/pipeline/confidence.h
 OVER_RELAXATION, FAR_OVER_RELAXATION = 1.85, 1.95  # of a sweep that has not learned its own
 KINDS = {
     plans.Search: Kind.SEARCH,
@@ -153,8 +153,8 @@ def packed_step(step: plans.Step, weights: np.ndarray | None) -> PackedStep:
     """A step of the refiner as the core reads it."""
     if isinstance(step, plans.Reverse):
         return ladderflow_step(Kind.REVERSE, step.cell, backward_network())
-    if isinstance(step, plans.LastStep):  # with the layer for the confidence
-        return PackedStep(Kind.LAST_STEP, step.cell, weights, wholes(True), version=ONE_MODEL)
+    if isinstance(step, plans.LastStep):  # with the two layers for the confidence
+        return PackedStep(Kind.LAST_STEP, step.cell, weights, wholes(2), version=WITH_SUPPORT)
     settings = plans.settings_of(step)
     if isinstance(step, plans.Settle):
         planes = isinstance(step, plans.PlanarSettle)

@@ -1,4 +1,4 @@
-"""The layer that reads the confidence from the features of the finished last step. It changes no flow."""
+"""The two layers of core/src/pipeline/confidence.h, which give a preset's confidence. They change no flow."""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -7,28 +7,48 @@ import cv2
 import numpy as np
 import torch
 import torch.nn.functional as F
-from torch import Tensor
+from torch import Tensor, nn
 
-from mdflow.kernels.core_library import open_context
-from mdflow.networks.last_step import LastStep
+from mdflow.kernels.core_library import in_a_row, open_context
+from mdflow.networks.last_step import LastStep, Layer
 from mdflow.ops.arrays import length
 from mdflow.ops.confidence import RIGHT_WITHIN
-from mdflow.ops.last_step_evidence import CELL
-from scripts.make_weights.stages.inputs import StageInputs, shrink
+from scripts.make_weights.stages.descent import descend
+from scripts.make_weights.stages.inputs import StageInputs, support_of
 
-PRESETS = "balanced", "fast", "fastest"  # by their last step's cells of 8, 16 and 32 pixels, each of which has a logit
+PRESETS = "balanced", "fast", "fastest"  # their last steps have cells of 8, 16 and 32 pixels
+INPUTS, HIDDEN, FINE = 64, 32, 4  # planes, as in core/src/network.cpp
 BLIND = 0.25  # the share of the pairs that are also shown with next to no contrast
-# An area of one colour looks the same whether it moves or not, so a right vector there counts only by this share.
-FLAT_SHARE, FLAT_SIDE, FLAT_LEVELS = 0.5, 65, 1  # the area's side in pixels, and the gray levels within it
-CELLS = 300  # that are drawn of a pair, so that small and large frames count alike
+# Where the flow is assumed and not seen, a right vector counts only by this share.
+UNSEEN_SHARE, UNSEEN_SIDE, UNSEEN_SLOPE = 0.6, 41, 0.2  # the side of such an area, and its gray levels a pixel
+PIXELS = 3000  # that are drawn of a pair, so that small and large frames count alike
+PAIRS = 4  # of a batch
 
 
-class Examples(NamedTuple):
-    """Of n cells, the features (n,144) of the 3×3 cells around each, and its share (n) of right vectors."""
+class Example(NamedTuple):
+    """The layers' `inputs` (INPUTS,h,w) of a pair, and of n pixels their `fine` planes (FINE,n) and target (n).
 
-    features: Tensor
+    The pixels' `places` (n,2) go from -1 to 1 across the inputs.
+    """
+
+    inputs: Tensor
+    places: Tensor
+    fine: Tensor
     right: Tensor
-    logit: int
+
+
+class Confidence(nn.Module):
+    """For each cell, a factor of each fine plane, and a constant."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.layers = nn.Sequential(Layer(INPUTS, HIDDEN), Layer(HIDDEN, FINE + 1, slope=1))
+
+    def forward(self, example: Example) -> Tensor:
+        """The logits (n) of the example's pixels."""
+        on_cells, places = self.layers(example.inputs[None].float()), example.places[None, None]
+        factors = F.grid_sample(on_cells, places, padding_mode="border", align_corners=False)[0, :, 0]
+        return (factors[:FINE] * example.fine).sum(0) + factors[FINE]
 
 
 def remove_contrast(images: Sequence[np.ndarray], rng: np.random.Generator) -> list[np.ndarray]:
@@ -39,53 +59,66 @@ def remove_contrast(images: Sequence[np.ndarray], rng: np.random.Generator) -> l
     return [image.round().clip(0, 255).astype(np.uint8) for image in faint]
 
 
-def find_flat(image: np.ndarray) -> np.ndarray:
-    """The mask (H,W) of the pixels in the middle of an area of one colour."""
-    levels = cv2.morphologyEx(np.ascontiguousarray(image), cv2.MORPH_GRADIENT, np.ones((FLAT_SIDE,) * 2, np.uint8))
-    return np.asarray(levels.max(2) <= FLAT_LEVELS)
+def find_unseen(image: np.ndarray) -> np.ndarray:
+    """The mask (H,W) of the pixels around which nothing shows the motion in some direction.
+
+    Those are blank areas, also with even shading and a little noise, and straight edges and stripes.
+    """
+    soft = cv2.GaussianBlur(image.astype(np.float32), (0, 0), 1.5)
+    across, down = (cv2.Sobel(soft, -1, dx, 1 - dx, scale=1 / 8) for dx in (1, 0))
+    xx, xy, yy = (cv2.blur(one.mean(2), (UNSEEN_SIDE,) * 2) for one in (across**2, across * down, down**2))
+    return np.asarray((xx + yy) / 2 - np.hypot((xx - yy) / 2, xy) < UNSEEN_SLOPE**2)
+
+
+def draw_pixels(chances: np.ndarray, rng: np.random.Generator) -> np.ndarray:
+    """The rows and columns (2,PIXELS) of pixels, each drawn in proportion to its value (H,W)."""
+    sums = chances.cumsum(dtype=np.float64)
+    return np.array(np.unravel_index(sums.searchsorted(sums[-1] * rng.random(PIXELS), "right"), chances.shape))
 
 
 class Sampler:
-    """Runs each preset on a pair, and draws cells of which the truth is known."""
+    """Runs each preset on a pair, and draws pixels of which the truth is known."""
 
     def __init__(self, step: LastStep, inputs_of: StageInputs, rng: np.random.Generator) -> None:
         self.step, self.inputs_of, self.rng = step, inputs_of, rng
         self.contexts = {speed: open_context(inputs_of.files[speed]) for speed in PRESETS}
 
-    def __call__(self, images: Sequence[np.ndarray], truth: np.ndarray, known: np.ndarray) -> Iterator[Examples]:
+    def __call__(self, images: Sequence[np.ndarray], truth: np.ndarray, weight: np.ndarray) -> Iterator[Example]:
+        """From two frames (H,W,3), their true flow, and each pixel's weight (H,W), which is 0 without truth."""
+        if not weight.any():
+            return
         for shown in [images, remove_contrast(images, self.rng)] if self.rng.random() < BLIND else [images]:
-            credit = known * np.where(find_flat(shown[0]), FLAT_SHARE, 1)
-            yield from (self.draw(speed, shown, truth, credit) for speed in PRESETS)
+            credit = np.where(find_unseen(shown[0]), UNSEEN_SHARE, 1)
+            yield from (self.make_example(speed, shown, truth, weight, credit) for speed in PRESETS)
 
     @torch.no_grad()
-    def draw(self, speed: str, images: Sequence[np.ndarray], truth: np.ndarray, credit: np.ndarray) -> Examples:
-        """For one preset, from two frames (H,W,3), their true flow, and what a right vector counts; 0 if unknown."""
+    def make_example(
+        self, speed: str, images: Sequence[np.ndarray], truth: np.ndarray, weight: np.ndarray, credit: np.ndarray
+    ) -> Example:
+        """Of one preset, where a right vector counts by its `credit` (H,W).
+
+        Pixels that match badly are drawn more often, since a small missed thing has few.
+        """
         (flow,), (evidence, *_) = self.contexts[speed].compute(images, False), self.inputs_of(speed, images)
-        features = self.step.features(torch.from_numpy(evidence.flows)[None])
-        masks = credit * (length(flow - truth) < RIGHT_WITHIN), credit > 0
-        right, count = (shrink(mask, evidence.cell).ravel() for mask in masks)
-        chosen = self.rng.permutation(np.flatnonzero(count > 0.5))[:CELLS]
-        around = F.unfold(features, 3, padding=1)[0].T[torch.from_numpy(chosen)].half()
-        logit = min(evidence.cell // (2 * CELL), len(PRESETS) - 1)
-        return Examples(around, torch.from_numpy(right[chosen] / count[chosen]), logit)
+        fine, coarse = support_of(images, flow, evidence.cell)
+        seen = torch.from_numpy(evidence.flows)
+        inputs = torch.cat([self.step.features(seen[None])[0], seen, torch.from_numpy(coarse.flows)])
+        mismatch = np.exp(fine.flows[-1]).repeat(fine.cell, 0).repeat(fine.cell, 1)[: len(flow), : flow.shape[1]]
+        y, x = draw_pixels(weight * (mismatch + mismatch.mean()), self.rng)
+        cells = np.stack([x, y], 1) // fine.cell
+        places = 2 * (cells + 0.5) * fine.cell / coarse.cell / inputs.shape[:0:-1] - 1
+        right = credit[y, x] * (length(flow[y, x] - truth[y, x]) < RIGHT_WITHIN)
+        pixels = places, fine.flows[:, cells[:, 1], cells[:, 0]], right
+        return Example(inputs.half(), *(torch.from_numpy(one).float() for one in pixels))
 
 
-def fit_layer(examples: Sequence[Examples]) -> np.ndarray:
-    """The layer's weights in a row, by a logistic regression for each logit."""
-    fitted = []
-    for logit in range(len(PRESETS)):
-        own = [one for one in examples if one.logit == logit]
-        fitted.append(regress(torch.cat([one.features for one in own]).float(), torch.cat([one.right for one in own])))
-    weights = torch.stack(fitted)
-    return torch.cat([weights[:, :-1].flatten(), weights[:, -1]]).half().numpy()
+def train_confidence(examples: Sequence[Example], minutes: float, rng: np.random.Generator) -> np.ndarray:
+    """The weights in a row, trained from random ones by the cross-entropy."""
+    network = Confidence()
 
+    def loss() -> Tensor:
+        batch = (examples[index] for index in rng.integers(len(examples), size=PAIRS).tolist())
+        return torch.stack([F.binary_cross_entropy_with_logits(network(one), one.right) for one in batch]).mean()
 
-def regress(features: Tensor, right: Tensor) -> Tensor:
-    """The weights and then the bias of a logistic regression, by Newton's method."""
-    features = F.pad(features, (0, 1), value=1)
-    weights, ridge = features.new_zeros(features.shape[1]), torch.eye(features.shape[1])
-    for _ in range(10):
-        said = (features @ weights).sigmoid()
-        hessian = (features.T * said * (1 - said)) @ features + ridge
-        weights -= torch.linalg.solve(hessian, features.T @ (said - right) + weights)
-    return weights
+    descend("confidence", loss, network, minutes)
+    return in_a_row(network.parameters()).astype(np.float16)

@@ -1,6 +1,7 @@
 // The core's interpreter, stopped before a learned step to hand out that step's inputs (inputs.py).
 
 #include "fusion_evidence.h"
+#include "pipeline/confidence.h"
 #include "pipeline/lighting.h"
 #include "pipeline/refiner.h"
 #include "steps.h"
@@ -51,6 +52,19 @@ struct StepInputs {
 }  // namespace mdflow
 
 using namespace mdflow;
+
+// The fine and the coarse planes of how well two images (height, width, 4) support a flow (height, width, 2).
+STEP step_support(const uint8_t *image1, const uint8_t *image2, const float *flow, const Take *take, int cell, int height,
+                  int width, int threads)
+{
+    return on(threads, [&] {
+        Frame one = frame_of(image1, height, width), two = frame_of(image2, height, width);
+        auto lit = evenly_lit(one, two);
+        const Support support(lit[0] ? *lit[0] : one, lit[1] ? *lit[1] : two, flow, cell);
+        for (const Grid &grid : {support.fine, support.coarse})
+            (*take)(grid[0], grid.planes, grid.rows, grid.columns, grid.cell);
+    });
+}
 
 // Runs the plan of a .mdflow file on two images (height, width, 4), up to the step at a place.
 STEP step_inputs(const uint8_t *file, const uint8_t *image1, const uint8_t *image2, const Take *take, int bytes, int place,

@@ -44,17 +44,31 @@ class StageInputs:
 
     def __call__(self, speed: str, images: Sequence[np.ndarray]) -> list[Grid]:
         """For a preset and two images (H,W,3); inputs.cpp says which grids each kind of stage has."""
-        grids, file = list[Grid](), np.frombuffer(self.files[speed], np.uint8)
-
-        def take(planes: Any, count: int, rows: int, columns: int, cell: int) -> None:
-            grids.append(Grid(np.ctypeslib.as_array(planes, (count, rows, columns)).copy(), cell))
-
+        file = np.frombuffer(self.files[speed], np.uint8)
         place = 1 + [stage.weights for stage in STAGES[speed]].index(self.name)  # the network comes first
-        frames, callback = [cv2.cvtColor(image, cv2.COLOR_RGB2RGBA) for image in images], Take(take)
-        maps = [file, *frames, np.frombuffer(callback, np.uint8)]
-        library = compile_with_core(SOURCE, *loading.core_flags())
-        core_library.call("inputs", maps, [file.size, place, *frames[0].shape[:2]], within=library)
-        return grids
+        return take_grids("inputs", [file, *map(with_alpha, images)], [file.size, place, *images[0].shape[:2]])
+
+
+def support_of(images: Sequence[np.ndarray], flow: np.ndarray, cell: int) -> list[Grid]:
+    """The fine and the coarse planes of core/src/pipeline/confidence.h, behind a last step on cells of this size."""
+    return take_grids("support", [*map(with_alpha, images), flow], [cell, *flow.shape[:2]])
+
+
+def with_alpha(image: np.ndarray) -> np.ndarray:
+    """An image (H,W,3) with the fourth channel that the core's steps expect."""
+    return cv2.cvtColor(image, cv2.COLOR_RGB2RGBA)
+
+
+def take_grids(name: str, arrays: Sequence[np.ndarray], numbers: Sequence[int]) -> list[Grid]:
+    """The grids that a step of inputs.cpp hands out."""
+    grids = list[Grid]()
+
+    def take(planes: Any, count: int, rows: int, columns: int, cell: int) -> None:
+        grids.append(Grid(np.ctypeslib.as_array(planes, (count, rows, columns)).copy(), cell))
+
+    library, callback = compile_with_core(SOURCE, *loading.core_flags()), Take(take)
+    core_library.call(name, [*arrays, np.frombuffer(callback, np.uint8)], numbers, within=library)
+    return grids
 
 
 def shrink(image: np.ndarray, times: int) -> np.ndarray:
