@@ -1,6 +1,7 @@
 """Train what follows the default's FastFlowNet: the candidate fusion, the head, the last step, and the confidence.
 
-python -m scripts.make_weights.train_stages FOLDER --network FILE --videos CLIP... [--minutes A B C D]
+python -m scripts.make_weights.train_stages FOLDER --network FILE --videos CLIP...
+    [--minutes FUSION HEAD LAST CONFIDENCE]
 
 Each learns from what the stages before it make of a pair. All but the confidence go on from their weights. FOLDER gets
 fastflownet_default.safetensors and stages.safetensors, which replace the shipped files of those names. It keeps the
